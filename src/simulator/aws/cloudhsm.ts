@@ -72,8 +72,8 @@ function describeBackups(state: CloudHsmState, call: AwsCall): object {
 }
 
 /**
- * `ListRegions` of AWS Account Management. Only the Regions with a cluster of the caller count as
- * enabled.
+ * Answers `ListRegions` of AWS Account Management. Only the Regions with a cluster of the caller
+ * count as enabled.
  */
 export function listRegions(state: CloudHsmState, caller: Owner): object {
   const regions = state
@@ -87,12 +87,12 @@ export function listRegions(state: CloudHsmState, caller: Owner): object {
   }
 }
 
-/** An account has one subnet in each Availability Zone. */
+/** Returns the ID of an account's only subnet in an Availability Zone. */
 export function subnetOf(account: string, zone: string): string {
   return deriveHexId('subnet', account, zone)
 }
 
-/** Returns the API's `Hsm`. */
+/** Converts an HSM to the API's type `Hsm`. */
 export function toHsmRecord(
   { account, clusterId }: Pick<FleetCluster, 'account' | 'clusterId'>,
   { zone, ipv4, ipv6, hsmId, hsmType, state }: ReportedHsm,
@@ -112,7 +112,7 @@ export function toHsmRecord(
   }
 }
 
-/** Returns the API's `Cluster`. */
+/** Converts a cluster to the API's type `Cluster`. */
 export function toClusterRecord(cluster: ReportedCluster): object {
   const { account, clusterId, zones } = cluster
   return {
@@ -134,7 +134,7 @@ export function toClusterRecord(cluster: ReportedCluster): object {
   }
 }
 
-/** Returns the API's `Backup`. */
+/** Converts a backup to the API's type `Backup`. */
 export function toBackupRecord(backup: ReportedBackup) {
   return {
     BackupId: backup.backupId,
@@ -155,7 +155,7 @@ export function toBackupRecord(backup: ReportedBackup) {
   }
 }
 
-/** Keeps the resources of the caller's account and Region. */
+/** Returns the resources of the caller's account and Region. */
 export function ownedBy<T extends Owner>(caller: Owner, resources: readonly T[]): T[] {
   return resources.filter(
     ({ account, region }) => account === caller.account && region === caller.region,

@@ -21,12 +21,15 @@ import {
 const JSON_TYPE = 'application/x-amz-json-1.1'
 const XML_TYPE = 'text/xml'
 
-/** Source: AWS Identity and Access Management User Guide, Signature Version 4. */
+/**
+ * How far a signature's time may be from AWS's clock.
+ * Source: AWS Identity and Access Management User Guide, Signature Version 4.
+ */
 const MAX_CLOCK_SKEW_MS = 5 * 60_000
 const CREDENTIAL =
   /^AWS4-HMAC-SHA256 .*Credential=([^/,\s]+)\/\d{8}\/([a-z0-9-]+)\/([a-z0-9-]+)\/aws4_request/
 
-/** All that the endpoint reads and changes. */
+/** The state that the endpoint reads and changes. */
 export interface AwsState extends CloudHsmState {
   readonly posesAsAws: boolean
   readonly accounts: Accounts
@@ -34,7 +37,7 @@ export interface AwsState extends CloudHsmState {
   readonly outages: Outages
   readonly secrets: Secrets
   readonly messages: SnsMessage[]
-  /** Finds a call of CloudHSM's API that changes the fleet. */
+  /** Returns the handler of a call to CloudHSM that changes the fleet, if the action is one. */
   findProvisioning(action: string): Handler | undefined
 }
 
@@ -47,8 +50,8 @@ interface CredentialScope {
 }
 
 /**
- * One endpoint for all Regions. CloudHSM v2 and Secrets Manager use AWS JSON 1.1; STS and SNS, the
- * Query protocol.
+ * Creates the HTTP server that answers for all services and Regions. CloudHSM v2 and Secrets
+ * Manager use AWS JSON 1.1, while STS and SNS use the Query protocol.
  */
 export function createAwsEndpoint(state: AwsState): Server {
   // On a busy machine, closing idle connections would reset requests that have just arrived.
@@ -121,7 +124,7 @@ interface JsonService {
   find(action: string, state: AwsState): Handler | undefined
 }
 
-/** By the prefix of `X-Amz-Target`. */
+/** The services that use JSON, by the prefix of `X-Amz-Target`. */
 const SERVICES: Readonly<Record<string, JsonService>> = {
   BaldrApiService: {
     signingName: 'cloudhsm',
@@ -173,8 +176,8 @@ function callQueryService(
 }
 
 /**
- * Checks the form and the time of the signature. It isn't recomputed, because the simulator has no
- * secret keys.
+ * Returns the scope of a request's signature, after checking its form and time. The signature isn't
+ * recomputed, because the simulator has no secret keys.
  */
 function readSignature({ headers }: IncomingMessage, now: number): CredentialScope {
   const { authorization } = headers

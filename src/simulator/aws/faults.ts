@@ -3,13 +3,13 @@ import type { FaultOf } from '../faults/catalog.js'
 /** A fault of the endpoint that is turned on. */
 export interface AwsFault {
   readonly kind: FaultOf<'aws'>
-  /** Null means every Region. */
+  /** The affected Region, or null for every Region. */
   readonly region: string | null
-  /** For example `DescribeBackups`. Null means every action. */
+  /** The affected action, such as `DescribeBackups`, or null for every action. */
   readonly action: string | null
-  /** Remaining calls. Null means until it's turned off. */
+  /** How many more calls it affects, or null if it lasts until it's turned off. */
   times: number | null
-  /** For `aws-delay` and `aws-clock`. */
+  /** The delay of `aws-delay`, or the offset of `aws-clock`. */
   readonly ms: number
 }
 
@@ -17,17 +17,19 @@ export interface AwsFault {
 export class AwsFaults {
   #active: AwsFault[] = []
 
+  /** Turns a fault on, in addition to those that are active. */
   add(fault: AwsFault): void {
     this.#active.push(fault)
   }
 
-  /** Null for `region` means any. */
+  /** Turns off the faults of a kind in one Region, or all of them if `region` is null. */
   remove(kind: AwsFault['kind'], region: string | null): void {
     this.#active = this.#active.filter(
       (fault) => fault.kind !== kind || (region !== null && fault.region !== region),
     )
   }
 
+  /** Returns the sum of the delays for a call to a Region. */
   delayMs(region: string): number {
     return this.#inRegion(region).reduce(
       (sum, { kind, ms }) => sum + (kind === 'aws-delay' ? ms : 0),
@@ -35,7 +37,7 @@ export class AwsFaults {
     )
   }
 
-  /** AWS's time, in milliseconds since 1970. */
+  /** Returns AWS's time, which `aws-clock` can move, in milliseconds since 1970. */
   now(): number {
     return this.#active.reduce(
       (sum, { kind, ms }) => sum + (kind === 'aws-clock' ? ms : 0),

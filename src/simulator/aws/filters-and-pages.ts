@@ -4,7 +4,7 @@ import { type AwsCall, AwsError } from './call.js'
 const FILTERS = z.record(z.string(), z.array(z.string())).default({})
 
 /**
- * Keeps the items that match all `Filters` of a call to CloudHSM.
+ * Returns the items that match all `Filters` of a call to CloudHSM.
  * @param fields says for each filter what its values are compared with
  * @throws {AwsError} for an unknown or malformed filter
  */

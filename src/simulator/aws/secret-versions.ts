@@ -8,7 +8,7 @@ const PREVIOUS = 'AWSPREVIOUS'
 const MAX_VERSIONS = 100
 const KEPT_SECONDS = 24 * 60 * 60
 
-/** A binary value is in base64. */
+/** The value of a secret's version: text, or binary data in base64. */
 export type SimulatedSecretValue =
   | { readonly SecretString: string }
   | { readonly SecretBinary: string }
@@ -29,12 +29,12 @@ export class SecretVersions {
   /** @param overQuota what happens to a version for which no old one can be deleted */
   constructor(private readonly overQuota: 'keep' | 'refuse') {}
 
-  /** The oldest first. */
+  /** All versions, the oldest first. */
   get all(): readonly Version[] {
     return [...this.#versions.values()]
   }
 
-  /** Versions without a label are deprecated and aren't listed. */
+  /** The labels by version ID. Versions without a label are deprecated and aren't listed. */
   get labelsByVersion(): Readonly<Record<string, readonly string[]>> {
     const result: Record<string, string[]> = {}
     for (const [label, versionId] of this.#labels)
@@ -42,10 +42,12 @@ export class SecretVersions {
     return result
   }
 
+  /** Returns the ID of the version that has a label, if any. */
   versionWithLabel(label: string): string | undefined {
     return this.#labels.get(label)
   }
 
+  /** Returns a copy whose versions and labels can be changed independently. */
   copy(): SecretVersions {
     const copy = new SecretVersions(this.overQuota)
     copy.#versions = new Map(this.#versions)
@@ -54,8 +56,11 @@ export class SecretVersions {
   }
 
   /**
-   * Repeating a version with the same value does nothing. The first value always gets AWSCURRENT.
+   * Adds a version, and moves the labels to it. Repeating a version with the same value does
+   * nothing. The first version always gets AWSCURRENT.
    * Source: AWS Secrets Manager API, `PutSecretValue`.
+   * @param overwrites whether to replace a version with the same ID instead of comparing with it
+   * @throws {AwsError} if the ID has another value, or the quota refuses the version
    */
   put(version: Version, labels: readonly string[], overwrites = false): void {
     const { versionId, value } = version
@@ -71,7 +76,10 @@ export class SecretVersions {
     this.#versions.set(versionId, version)
   }
 
-  /** If both the ID and the label are given, they must name the same version. */
+  /**
+   * Returns the version with an ID or a label, by default AWSCURRENT.
+   * @throws {AwsError} if there is none, or if the ID and the label name different versions
+   */
   get(versionId: string | null, label: string | null): Version {
     const labeledId = this.#labels.get(label ?? CURRENT)
     const version = this.#versions.get(versionId ?? labeledId ?? '')
@@ -123,7 +131,10 @@ export class SecretVersions {
     }
   }
 
-  /** AWS deletes only versions that have no label and are older than a day. */
+  /**
+   * Deletes old versions until a new one fits the quota. AWS deletes only versions that have no
+   * label and are older than a day.
+   */
   #makeRoom(now: number): void {
     const { labelsByVersion } = this
     for (const { versionId, createdAt } of this.all) {

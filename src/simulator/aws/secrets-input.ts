@@ -46,7 +46,7 @@ export function versionStages({ input }: AwsCall): readonly string[] {
   throw validationError('versionStages', `1 to ${MAX_LABELS} labels`)
 }
 
-/** The token becomes the version ID. */
+/** Returns a call's `ClientRequestToken`, or a random one. It becomes the version ID. */
 export function requestToken(call: AwsCall): string {
   const token = optionalField(call, 'ClientRequestToken') ?? randomUUID()
   if (!/^.{32,64}$/.test(token)) throw validationError('clientRequestToken', '32 to 64 characters')

@@ -86,7 +86,10 @@ export const SECRETS_MANAGER: Readonly<Record<string, Handler>> = {
     return versionOf(secret, putVersion(state, call, secret, value, versionStages(call)))
   },
 
-  /** Of a policy, only a statement that denies `PutSecretValue` counts, and it does for everyone. */
+  /**
+   * Records whether a policy denies `PutSecretValue`, which then applies to every caller. The rest
+   * of the policy is ignored.
+   */
   PutResourcePolicy: (state, call) => {
     const secret = getWritableSecret(state, call)
     secret.deniesPuts = /"Deny".*:PutSecretValue"/s.test(requiredField(call, 'ResourcePolicy'))
@@ -125,7 +128,7 @@ export const SECRETS_MANAGER: Readonly<Record<string, Handler>> = {
     return namesOf(secret)
   },
 
-  /** The call only turns rotation on. No function runs. */
+  /** Marks rotation as enabled. No rotation function runs. */
   RotateSecret: (state, call) => {
     const secret = getWritableSecret(state, call)
     secret.rotationEnabled = true
@@ -182,7 +185,7 @@ function getWritableSecret(state: State, call: AwsCall): StoredSecret {
   return requirePrimary(getReadableSecret(state, call))
 }
 
-/** Returns the ID of the version. */
+/** Stores a value as a version with these labels, and returns its ID. */
 function putVersion(
   state: State,
   call: AwsCall,

@@ -18,9 +18,9 @@ export interface StoredSecret extends Owner {
   versions: SecretVersions
   /** What stale reads still return, the oldest first. Times are milliseconds since 1970. */
   outdated: readonly { readonly versions: SecretVersions; readonly replacedAt: number }[]
-  /** Null unless it's a replica. */
+  /** The secret that this one replicates, or null unless it's a replica. */
   primary: StoredSecret | null
-  /** By Region. */
+  /** Its replicas, by Region. */
   replicas: Map<string, Replica>
   /** Seconds since 1970. */
   readonly createdAt: number
@@ -31,13 +31,15 @@ export interface StoredSecret extends Owner {
   deniesPuts?: boolean
 }
 
-/** A Region that a primary lists. */
+/** An entry in a primary secret's list of replicas. */
 export interface Replica {
-  /** Null unless it was created. It may have been promoted since. */
+  /** The copy, or null if it hasn't been created. It may have been promoted since. */
   secret: StoredSecret | null
   /** Why it couldn't be created. */
   failure?: string
-  /** As `DescribeSecret` reports it. Only a replica that is `InSync` follows its primary. */
+  /**
+   * The status as `DescribeSecret` reports it. Only a replica that is `InSync` follows its primary.
+   */
   status: 'InProgress' | 'InSync' | 'Failed'
 }
 
@@ -55,7 +57,10 @@ export class Secrets {
     this.#timeline = new Timeline(now)
   }
 
-  /** Returns a function that removes all later secrets, and restores the versions of the others. */
+  /**
+   * Saves the current state, and returns a function that restores it. That function removes the
+   * secrets that were created since, and restores the versions of the others.
+   */
   snapshot(): () => void {
     const saved = new Map(this.#all.map((secret) => [secret, secret.versions]))
     return () => {
@@ -64,12 +69,16 @@ export class Secrets {
     }
   }
 
+  /** Returns an account's secrets in a Region, including those scheduled for deletion. */
   list({ account, region }: Owner): readonly StoredSecret[] {
     this.#timeline.advance()
     return this.#all.filter((secret) => secret.account === account && secret.region === region)
   }
 
-  /** A replica has the ARN of its primary, except for the Region. */
+  /**
+   * Creates a secret without a version. A replica has its primary's ARN, except for the Region.
+   * @throws {AwsError} if the name is taken
+   */
   create(
     { account, region }: Owner,
     name: string,
@@ -101,7 +110,11 @@ export class Secrets {
     return secret
   }
 
-  /** @param id a name, an ARN, or an ARN without its random suffix */
+  /**
+   * Returns a secret, after bringing its replication up to date.
+   * @param id a name, an ARN, or an ARN without its random suffix
+   * @throws {AwsError} if there is no such secret
+   */
   get(owner: Owner, id: string): StoredSecret {
     const secret = this.#find(owner, id)
     if (!secret) throw secretNotFoundError('secret.')
@@ -109,7 +122,7 @@ export class Secrets {
     return secret
   }
 
-  /** The versions that a read returns, which may be outdated. */
+  /** Returns the versions that a read sees, which may be outdated. */
   visibleVersions(secret: StoredSecret): SecretVersions {
     return this.#stillVisible(secret)[0]?.versions ?? secret.versions
   }
@@ -122,11 +135,15 @@ export class Secrets {
     this.#syncReplicas(secret)
   }
 
+  /** Deletes a secret at once, without a recovery window. */
   remove(secret: StoredSecret): void {
     this.#all = this.#all.filter((other) => other !== secret)
   }
 
-  /** Lists the Regions at once. Assumed: a lost Region gets its replica when it's back. */
+  /**
+   * Replicates a secret to more Regions, which it lists at once. Assumed: a lost Region gets its
+   * replica when it's back.
+   */
   replicate(primary: StoredSecret, regions: readonly string[]): void {
     for (const region of regions) {
       if (region === primary.region)
@@ -144,8 +161,8 @@ export class Secrets {
   }
 
   /**
-   * Deletes the replicas at once, where AWS takes 40 to 90 s. Assumed: that includes a promoted copy
-   * that is still listed, and a Region that isn't listed is refused.
+   * Deletes the replicas in these Regions at once, although AWS takes 40 to 90 s. Assumed: that
+   * includes a promoted copy that is still listed, and a Region that isn't listed is refused.
    */
   removeRegions(primary: StoredSecret, regions: readonly string[]): void {
     const unlisted = regions.find((region) => !primary.replicas.has(region))
@@ -158,7 +175,10 @@ export class Secrets {
     }
   }
 
-  /** From now on, the two secrets drift apart. The old primary learns of it late, or never. */
+  /**
+   * Turns a replica into a standalone secret, which no longer follows its primary. The old primary
+   * stops listing it only later, or never.
+   */
   promote(secret: StoredSecret): void {
     const { primary, region } = secret
     if (primary === null)
@@ -174,7 +194,10 @@ export class Secrets {
     )
   }
 
-  /** Nothing is replicated from or to a lost Region. It catches up when it's back. */
+  /**
+   * Marks a Region as lost, or as back. Nothing is replicated from or to a lost Region. It catches
+   * up when it's back.
+   */
   setLost(region: string, isLost: boolean): void {
     this.#timeline.advance()
     for (const secret of this.#all) this.#syncReplicas(secret)
@@ -189,7 +212,7 @@ export class Secrets {
 
   /**
    * Sets the status of the replicas in a Region, or in all. Failed ones keep what they have.
-   * @returns how many there are
+   * @returns the number of those replicas
    */
   setReplicaStatus(region: string | null, status: 'InSync' | 'Failed'): number {
     this.#timeline.advance()
@@ -221,7 +244,7 @@ export class Secrets {
     })
   }
 
-  /** Brings a primary's replicas up to date, unless they have failed, been promoted or are cut off. */
+  /** Brings a primary's replicas up to date, except those that are failed, promoted or cut off. */
   #syncReplicas(primary: StoredSecret): void {
     for (const [region, { secret, status }] of primary.replicas) {
       if (secret?.primary !== primary || status !== 'InSync') continue

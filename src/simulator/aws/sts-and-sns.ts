@@ -26,12 +26,13 @@ export class Accounts {
     this.#keys = [...accounts]
   }
 
+  /** Returns the ID of the account that an access key belongs to, if the key is known. */
   accountOf(accessKeyId: string): string | undefined {
     const { accountKey } = splitAccessKey(accessKeyId)
     return this.#keys.find((key) => key.accessKeyId === accountKey)?.account
   }
 
-  /** Null if the fleet doesn't have the account. */
+  /** Registers and returns an assumed role's access key, or null for an unknown account. */
   createSessionKey(account: string): string | null {
     if (!this.#keys.some((key) => key.account === account)) return null
     const accessKeyId = deriveAccessKey('ASIA', account)

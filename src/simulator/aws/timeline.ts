@@ -1,14 +1,14 @@
 interface Step {
   /** Milliseconds since 1970. */
   dueAt: number
-  /** The step waits while one of these is lost. */
+  /** The Regions that the step needs. It waits while one of them is lost. */
   readonly regions: readonly string[]
   readonly run: () => void
 }
 
 /**
- * What AWS does some time after it has answered. There are no timers: steps run when the next
- * caller looks, so that a test can move the clock.
+ * A queue of the steps that AWS takes some time after it has answered. It has no timers, so that a
+ * test can move the clock. Instead, the steps that are due run at the next call of `advance`.
  */
 export class Timeline {
   #steps: Step[] = []
@@ -18,6 +18,7 @@ export class Timeline {
 
   constructor(private readonly now: () => number) {}
 
+  /** Schedules a step. If another step schedules it, the delay counts from when that was due. */
   after(ms: number, regions: Step['regions'], run: Step['run']): void {
     this.#steps.push({ dueAt: (this.#runningAt ?? this.now()) + ms, regions, run })
     this.advance()
@@ -34,6 +35,7 @@ export class Timeline {
     }
   }
 
+  /** Marks a Region as lost, which holds back its steps, or as back. */
   setLost(region: string, isLost: boolean): void {
     this.advance()
     if (isLost) this.#lost.add(region)
@@ -42,6 +44,7 @@ export class Timeline {
     for (const step of this.#steps) step.dueAt = Math.max(step.dueAt, this.now())
   }
 
+  /** Tells whether at least one of the Regions is lost. */
   isAnyLost(regions: Step['regions']): boolean {
     return regions.some((region) => this.#lost.has(region))
   }

@@ -44,7 +44,7 @@ export async function runStartCommand(args: readonly string[]): Promise<number> 
   return 0
 }
 
-/** Returns the path of the sample with this name. Anything else is a path already. */
+/** Returns the path of the sample fleet with this name, or the name itself if it's a path. */
 function findFleet(name: string): string {
   const folder = join(packageRoot(), 'fixtures/fleets')
   const samples = readdirSync(folder).flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? [])
@@ -67,7 +67,7 @@ async function loadFleet(path: string): Promise<Fleet> {
 }
 
 const WAIT_TIMEOUT_MS = 30_000
-/** These would override the simulator's credentials. */
+/** The variables that `env` unsets, because they would override the simulator's credentials. */
 const UNSET_VARIABLES = ['AWS_PROFILE', 'AWS_SESSION_TOKEN']
 
 const posix = {

@@ -33,7 +33,11 @@ export async function runFaultCommand(args: readonly string[]): Promise<number> 
   return 0
 }
 
-/** Checks which flags are present. The running simulator checks their values. */
+/**
+ * Parses the arguments of `lockstep-sim fault` into a request. It checks only which flags are
+ * present, and the running simulator checks their values.
+ * @throws {SimulatorError} `USAGE`
+ */
 export function parseFault(args: readonly string[]) {
   const flags = { hsm: LIST, cluster: LIST, region: LIST, off: BOOLEAN, ...FAULT_FLAGS }
   const { positionals, values } = parseFlags(args, flags, true)

@@ -12,7 +12,10 @@ export const BOOLEAN = { type: 'boolean' } as const
 const COMMON_FLAGS = { dir: TEXT, json: BOOLEAN }
 const SEE_HELP = 'See all commands and flags:\n  lockstep-sim --help'
 
-/** Adds `--dir` and `--json`, which every command has. */
+/**
+ * Parses a command's flags, along with `--dir` and `--json`, which every command has.
+ * @throws {SimulatorError} `USAGE`
+ */
 export function parseFlags<T extends NonNullable<ParseArgsConfig['options']>>(
   args: readonly string[],
   flags: T,
@@ -40,8 +43,8 @@ export function requireFlagValue(value: string | undefined, flag: string): strin
 }
 
 /**
- * Reads the SECRET of `--password`. Errors never repeat a literal value or a command: it may be the
- * password.
+ * Reads the password that `--password` refers to as `env:NAME`, `file:PATH` or `command:CMD`.
+ * Errors never repeat a literal value or a command, since it may contain the password.
  */
 export function readPasswordOption(secret: string): string {
   const [, kind, source = ''] = /^(env|file|command):(.+)$/s.exec(secret) ?? []
@@ -87,7 +90,10 @@ export async function print(text: string): Promise<void> {
   )
 }
 
-/** Aligns columns. The cells are short and never wrapped, so this needs no library. */
+/**
+ * Returns a table with aligned columns. The cells are short and never wrapped, so this needs no
+ * library.
+ */
 export function formatTable(
   header: readonly string[],
   rows: readonly (readonly (string | number)[])[],

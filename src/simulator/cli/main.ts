@@ -14,10 +14,7 @@ const COMMANDS = new Map(
   }),
 )
 
-/**
- * The program `lockstep-sim`.
- * @returns its exit code
- */
+/** Runs the program `lockstep-sim`, prints any error, and returns the exit code. */
 export async function runSimulatorCli(argv: readonly string[]): Promise<number> {
   const [name, ...args] = argv
   try {

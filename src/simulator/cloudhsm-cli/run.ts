@@ -16,7 +16,7 @@ import { Prompts } from './runtime/prompts.js'
 import { ASSUMED_CLI_TEXTS } from './runtime/texts.js'
 
 /**
- * The program `cloudhsm-cli`. Its wrapper passes the settings file before the real program's
+ * Runs the program `cloudhsm-cli`. Its wrapper passes the settings file before the real program's
  * arguments. It loads neither zod nor the YAML parser, so that it starts quickly.
  */
 export async function runCloudHsmCli(
@@ -73,7 +73,10 @@ async function runInteractive(
   return 0
 }
 
-/** A line that ends with `\` continues on the next one. */
+/**
+ * Reads a command, or returns null at the end of the input. A line that ends with `\` continues on
+ * the next one.
+ */
 async function readLine(
   terminal: UtilityTerminal,
   { proc, settings, prompt }: SimulatedCli,
@@ -132,7 +135,10 @@ async function runSingleCommand(
   return errorCode
 }
 
-/** @throws {CommandFailedError} if only one of the two variables is set, or one is invalid */
+/**
+ * Returns the credentials in `CLOUDHSM_ROLE` and `CLOUDHSM_PIN` with this prefix, if they are set.
+ * @throws {CommandFailedError} if only one of the two variables is set, or one is invalid
+ */
 function readLogin({ env }: UtilityProcess, prefix: string): CliCredentials | undefined {
   const [roleName, pinName] = [`${prefix}CLOUDHSM_ROLE`, `${prefix}CLOUDHSM_PIN`]
   const [role, pin] = [env[roleName], env[pinName]]

@@ -8,9 +8,9 @@ import { connectServers, readServers } from './runtime/servers.js'
 import { ASSUMED_CMU_TEXTS, formatCmuPrompt } from './runtime/texts.js'
 
 /**
- * The program `cloudhsm_mgmt_util`. Its wrapper passes the settings file before the real program's
- * argument. It imports only Node's own modules, so that it starts quickly. Its exit codes are
- * assumed.
+ * Runs the program `cloudhsm_mgmt_util`. Its wrapper passes the settings file before the real
+ * program's argument. It imports only Node's own modules, so that it starts quickly. Its exit codes
+ * are assumed.
  */
 export async function runCmu(
   proc: UtilityProcess,

@@ -29,7 +29,10 @@ export function notRunningError(dir: string): SimulatorError {
   ])
 }
 
-/** Tells whether a simulator answers. One that was killed leaves its files behind. */
+/**
+ * Tells whether a simulator answers for this folder. Its files alone don't show that, because a
+ * killed simulator leaves them behind.
+ */
 export function isRunning(dir: string): Promise<boolean> {
   return send<boolean>(dir, { command: 'ping' }).catch(() => false)
 }
@@ -48,12 +51,15 @@ export function requestPasswordCheck(
   return send(dir, { command: 'check', user, password })
 }
 
-/** Resolves once the fault is in effect. */
+/** Turns a fault on or off, and resolves once that is in effect. */
 export function requestFault(dir: string, request: FaultRequest): Promise<FaultReport> {
   return send(dir, { command: 'fault', request })
 }
 
-/** Sets a named host up if it's new. Null is the host of the ready line. */
+/**
+ * Asks for a host's shell environment, which sets the host up if it's new.
+ * @param host null for the default host, whose environment is in the ready line
+ */
 export function requestShell(dir: string, host: string | null): Promise<ShellEnvironment> {
   return send(dir, { command: 'shell', host })
 }

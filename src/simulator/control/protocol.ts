@@ -7,7 +7,7 @@ import type { User, UserName } from '../hsm/user.js'
 
 // The messages between the commands of `lockstep-sim` and a running simulator, as lines of JSON.
 
-/** A running simulator writes this into its folder, so that the other commands can reach it. */
+/** The file that a running simulator writes into its folder, so that commands can reach it. */
 export interface ControlFile {
   readonly pid: number
   readonly host: string
@@ -41,12 +41,12 @@ export interface FleetState {
     readonly users: readonly (Pick<User, 'id' | 'type' | 'name' | 'failures' | 'locked'> & {
       sessions: number
     })[]
-    /** By `TYPE:name`; only with counters. */
+    /** The login counts by `TYPE:name`. They are included only with `--counters`. */
     readonly logins?: Readonly<Record<string, LoginCounts>>
-    /** Only with counters. */
+    /** How often each operation was requested. This is included only with `--counters`. */
     readonly operations?: Readonly<Partial<Record<Operation, number>>>
   }[]
-  /** Omitted if nothing was published. */
+  /** The messages that SNS has received. The key is omitted if there are none. */
   readonly messages?: readonly SnsMessage[]
 }
 
@@ -59,9 +59,9 @@ export interface PasswordCheck {
   }[]
 }
 
-/** What points the shell of one host at the simulator. */
+/** The environment that points the shell of one host at the simulator. */
 export interface ShellEnvironment {
   readonly variables: Readonly<Record<string, string>>
-  /** The folder has the host's utilities, and belongs on the PATH. */
+  /** The folder with the host's utilities, which belongs on the PATH. */
   readonly folder: string
 }

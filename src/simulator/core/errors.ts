@@ -18,7 +18,7 @@ export class SimulatorError extends Error {
   }
 }
 
-/** Gives any other error the code `UNEXPECTED`. */
+/** Returns a `SimulatorError` unchanged, and converts any other error to the code `UNEXPECTED`. */
 export function toSimulatorError(error: unknown): SimulatorError {
   return error instanceof SimulatorError
     ? error
@@ -33,14 +33,14 @@ export function simulatorUsageError(
   return new SimulatorError('USAGE', message, suggestions, 2)
 }
 
-/** One suggestion, or none if no known name is close. */
+/** Returns a list that suggests the closest known name, or an empty list if none is close. */
 export function didYouMean(input: string, knownNames: readonly string[]): readonly string[] {
   if (knownNames.length === 0) return []
   const name = closest(input, [...knownNames])
   return distance(input, name) <= Math.max(2, input.length / 3) ? [`Did you mean ${name}?`] : []
 }
 
-/** Suggests the closest name, and lists all. */
+/** Returns an error's suggestions: the closest known name if there is one, and all valid names. */
 export function suggestNames(input: string, knownNames: readonly string[]): readonly string[] {
   return [...didYouMean(input, knownNames), `Use one of: ${knownNames.join(', ')}.`]
 }

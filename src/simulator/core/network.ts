@@ -3,7 +3,7 @@ import type { Server, Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 
 /**
- * Resolves once a server listens.
+ * Starts a server on an address, and resolves once it listens.
  * @throws the system's error, such as `EADDRINUSE`
  */
 export async function listen(server: Server, host: string, port: number): Promise<Server> {
@@ -11,7 +11,7 @@ export async function listen(server: Server, host: string, port: number): Promis
   return server
 }
 
-/** Resolves when the port is free, which is after the last connection has closed. */
+/** Closes a server, and resolves when its port is free, after the last connection has closed. */
 export function stopListening(server: Server): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve())

@@ -1,6 +1,6 @@
 import * as z from 'zod'
 
-/** A duration of at most an hour. */
+/** The schema of a duration in milliseconds, of at most an hour. */
 export const milliseconds = z.number().min(0).max(3_600_000)
 
 /** The switches that change what an HSM does. */
@@ -65,8 +65,8 @@ const AWS_SWITCHES = {
 /** The switches that change both utilities. */
 const UTILITY_SWITCHES = {
   /**
-   * `nonsense` replaces each line of every error message by the same meaningless words. Prompts,
-   * JSON and the codes of `syncUser` stay.
+   * Which error messages the utilities print. `nonsense` replaces each line of every error message
+   * by the same meaningless words. Prompts, JSON and the codes of `syncUser` stay.
    */
   errorTexts: z.enum(['known', 'nonsense']).default('known'),
   /**
@@ -78,32 +78,41 @@ const UTILITY_SWITCHES = {
 
 /** The switches that change CloudHSM CLI. */
 const CLI_SWITCHES = {
-  /** `user replicate` needs 5.15.0, `--cluster-id` 5.12.0, and `quorum` in listings 5.8.0. */
+  /**
+   * The version of CloudHSM CLI. `user replicate` needs 5.15.0, `--cluster-id` 5.12.0, and `quorum`
+   * in listings 5.8.0.
+   */
   cliVersion: z
     .string()
     .regex(/^\d+\.\d+\.\d+$/, 'must be a version such as 5.17.1')
     .default('5.17.1'),
-  /** Where password prompts go. The last two read from standard input. */
+  /**
+   * Where password prompts go. With `stdout` or `stderr`, the answer is read from standard input.
+   */
   cliPromptStream: z.enum(['terminal', 'stdout', 'stderr']).default('terminal'),
   /** Whether `--config` exists. */
   cliConfigOption: z.boolean().default(true),
   /** Whether the help lists `--config`, if it exists. */
   cliConfigInHelp: z.boolean().default(false),
   /**
-   * `asks-cursor` asks the terminal for the cursor's position before each command prompt, exits
-   * after 2 s without an answer, and repaints the line as you type. It's the worse answer, but not
-   * the default: scripts that drive the utility with `expect` don't answer.
+   * How interactive mode reads a line. `asks-cursor` asks the terminal for the cursor's position
+   * before each command prompt, exits after 2 s without an answer, and repaints the line as you
+   * type. That is the harder case for lockstep, but not the default, because scripts that drive the
+   * utility with `expect` don't answer.
    */
   cliLineEditor: z.enum(['plain', 'asks-cursor']).default('plain'),
   /** Whether the prompt shows all logins with commas, or only the default cluster's. */
   cliTwoLoginsPrompt: z.enum(['both', 'default']).default('both'),
   /**
    * Whether `cluster hsm-info` shows one serial number for all HSMs, as shared hardware might. That
-   * is the worse answer, but not the default: lockstep notices a replaced HSM only by its number,
-   * so the fault `replaced` would go unseen.
+   * is the harder case, but not the default: lockstep notices a replaced HSM only by its number, so
+   * the fault `replaced` would go unseen.
    */
   cliSerialNumbers: z.enum(['distinct', 'equal']).default('distinct'),
-  /** With `one-hsm`, a login begins on a random HSM, and ends there if that one rejects it. */
+  /**
+   * Which HSMs count a wrong password. With `one-hsm`, a login begins on a random HSM, and ends
+   * there if that one rejects it.
+   */
   cliWrongPasswordCounts: z.enum(['every-hsm', 'one-hsm']).default('every-hsm'),
   /** Whether one HSM in the config leads to the rest of its cluster. */
   cliDiscovery: z.boolean().default(true),
@@ -113,8 +122,8 @@ const CLI_SWITCHES = {
   cliUnreachable: z.enum(['skip', 'fail']).default('skip'),
   /**
    * What a write shows if only some HSMs refuse it: the reason of one of them, or "failed on 1 of 3
-   * connections". With `one-refusal`, one busy HSM also hides that others rejected a login. `user
-   * replicate` always counts.
+   * connections". With `one-refusal`, one busy HSM also hides that others rejected a login.
+   * `user replicate` always shows the count.
    */
   cliPartialFailure: z.enum(['one-refusal', 'count']).default('one-refusal'),
   /** The result of a login that only some HSMs accept. */
@@ -148,7 +157,7 @@ const CMU_SWITCHES = {
   connectTimeoutMs: milliseconds.default(120_000),
   /** Whether `listUsers` works in server mode. */
   listUsersInServerMode: z.boolean().default(true),
-  /** `server0>`, `server 0> ` or `server 0 >`. */
+  /** The spacing of the prompt: `server0>`, `server 0> ` or `server 0 >`. */
   promptStyle: z.enum(['compact', 'spaced', 'wide']).default('compact'),
   /** Whether `changePswd` and `createUser` print success lines. AWS's samples have none. */
   successLines: z.boolean().default(true),
@@ -162,9 +171,12 @@ const CMU_SWITCHES = {
   cautionWording: z.enum(['aws', 'cav']).default('aws'),
   /** Whether a blank line precedes the caution. */
   cautionBlankLine: z.boolean().default(false),
-  /** `createUser success on server …` or `creating user on server … success`. */
+  /**
+   * How `createUser` reports success: `createUser success on server …` or
+   * `creating user on server … success`.
+   */
   createUserWording: z.enum(['command', 'sentence']).default('command'),
-  /** `syncUser success` or `User sync Success`. */
+  /** How `syncUser` reports success: `syncUser success` or `User sync Success`. */
   syncUserWording: z.enum(['aws', 'sibling']).default('aws'),
   /** Whether a failed `syncUser` prints a reason. */
   syncRefusalLine: z.boolean().default(true),
@@ -173,8 +185,9 @@ const CMU_SWITCHES = {
 }
 
 /**
- * The fleet file's `behaviour`: what AWS doesn't publish about real HSMs and utilities. The
- * utilities import only the type, so that they start without loading zod.
+ * The schemas of the switches under a fleet file's `behaviour`. They decide what AWS doesn't
+ * publish about real HSMs and utilities. The utilities import only the type, so that they start
+ * without loading zod.
  */
 export const SWITCHES = {
   ...HSM_SWITCHES,

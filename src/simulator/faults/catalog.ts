@@ -10,7 +10,7 @@ export interface FaultDefinition {
   readonly scope?: 'required' | 'global'
   readonly required?: readonly FaultFlag[]
   readonly optional?: readonly FaultFlag[]
-  /** For the help; at most 57 characters. */
+  /** The fault's line in the help, of at most 57 characters. */
   readonly summary: string
 }
 
@@ -190,7 +190,7 @@ export function isFaultName(text: string): text is FaultName {
 export interface FaultRequest {
   readonly kind: FaultName
   readonly off: boolean
-  /** Current or original IDs. */
+  /** The IDs of the HSMs. A replaced HSM also matches its original ID. */
   readonly hsms: readonly string[]
   readonly clusters: readonly string[]
   readonly regions: readonly string[]

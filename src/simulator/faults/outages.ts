@@ -1,4 +1,4 @@
-/** A Region's HSMs and APIs either never answer, or reset each connection. */
+/** How a Region's HSMs and APIs fail: they either never answer, or reset each connection. */
 type OutageKind = 'silent' | 'reset'
 
 /** The Regions that are lost, or cut off from a host. A caller is the address of a host. */
@@ -13,7 +13,7 @@ export class Outages {
     for (const wake of this.#waiting.splice(0)) wake()
   }
 
-  /** Returns null if the caller reaches the Region. */
+  /** Returns the outage between a caller and a Region, or null if the caller reaches it. */
   find(region: string, caller: string | null): OutageKind | null {
     return (
       this.#active.get(outageKey(region, null)) ??
@@ -22,7 +22,10 @@ export class Outages {
     )
   }
 
-  /** Resolves when it's time to reset a connection that has run into an outage. */
+  /**
+   * Waits until a Region is no longer silent for a caller. Connections that have run into the
+   * outage should then be reset.
+   */
   async waitWhileSilent(region: string, caller: string | null): Promise<void> {
     while (this.find(region, caller) === 'silent')
       await new Promise<void>((wake) => this.#waiting.push(wake))

@@ -3,7 +3,10 @@ import { deriveId } from './ids.js'
 
 const MINUTE_SECONDS = 60
 
-/** All clones of a cluster come from one backup, or from its copy in their Region. */
+/**
+ * Returns the ID of the backup that a cluster's clones in a Region were created from. All clones of
+ * a cluster come from one backup, or from its copy in their Region.
+ */
 export function backupIdIn(
   region: string,
   source: Pick<FleetCluster, 'clusterId' | 'region'>,
@@ -14,8 +17,8 @@ export function backupIdIn(
 }
 
 /**
- * A cluster's backup, and a copy in each other Region that has a clone. Each is shared with its
- * clones' accounts.
+ * Returns a cluster's backup, and a copy in each other Region that has a clone. Each is shared with
+ * its clones' accounts.
  * @param clones `backupGone` means that the clone's backup was purged
  */
 export function backupsOf(

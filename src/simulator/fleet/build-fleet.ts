@@ -15,9 +15,15 @@ import type { ClusterDefinition, FamilyDefinition, FleetFile, HsmDefinition } fr
 import { mergeUsers } from './users.js'
 
 const DEFAULT_ACCOUNT = '111122223333'
-/** The first cluster is two days old, so that its backup is as recent as a real one. */
+/**
+ * When the first cluster was created, in seconds since 1970. That is two days ago, so that its
+ * backup is as recent as a real one.
+ */
 const FIRST_CREATED_AT = Math.floor(Date.now() / 1000) - 2 * 86_400
-/** A cluster is backed up, and that backup is copied, before the next cluster is created. */
+/**
+ * The time between the creation of two clusters. It leaves room to back up the first one, and to
+ * copy that backup.
+ */
 const SECONDS_APART = 180
 
 /** A cluster in the file, with its position for error messages. */
@@ -29,8 +35,10 @@ interface ClusterEntry extends Omit<ClusterDefinition, 'clusterId'> {
 }
 
 /**
- * Derives IDs and backups, and checks the references that the schema can't.
- * @throws {FleetError}
+ * Builds a fleet from a parsed file. It derives IDs and backups, and checks the references that the
+ * schema can't.
+ * @param folder the folder that the file's paths are relative to
+ * @throws {FleetError} for a duplicate, an incomplete user or key, or an invalid reference
  */
 export function buildFleet(file: FleetFile, folder: string): Fleet {
   const entries = listEntries(file)

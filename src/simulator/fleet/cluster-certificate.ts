@@ -17,7 +17,7 @@ const ED25519 = der(TAG.sequence, der(TAG.objectId, [0x2b, 0x65, 0x70]))
 const COMMON_NAME = der(TAG.objectId, [0x55, 0x04, 0x03])
 const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex')
 
-/** Signing takes longer than building the rest of a fleet. */
+/** A cache by family name, since signing takes longer than building the rest of a fleet. */
 const certificates = new Map<string, string>()
 
 /**
@@ -57,6 +57,7 @@ function createCertificate(family: string): string {
   return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n')
 }
 
+/** Encodes one DER element: its tag, its length and its parts. */
 function der(tag: number, ...parts: readonly (Buffer | string | readonly number[])[]): Buffer {
   const content = Buffer.concat(parts.map((part) => Buffer.from(part)))
   return Buffer.concat([Buffer.from([tag, ...derLength(content.length)]), content])

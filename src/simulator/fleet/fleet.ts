@@ -6,14 +6,14 @@ import type { User } from '../hsm/user.js'
 export interface Fleet {
   readonly clusters: readonly FleetCluster[]
   readonly backups: readonly FleetBackup[]
-  /** The credentials in the ready line belong to the first account. */
+  /** The AWS accounts. The credentials in the ready line belong to the first one. */
   readonly accounts: readonly FleetAccount[]
   readonly latencyMs: Readonly<Record<Operation, number>>
   readonly awsDelayMs: number
   readonly secrets: readonly FleetSecret[]
   readonly lockoutLimit: number
   readonly switches: Switches
-  /** Paths in the fleet file are relative to this folder. */
+  /** The folder that the paths in the fleet file are relative to. */
   readonly folder: string
 }
 
@@ -24,13 +24,17 @@ export interface FleetCluster {
   readonly account: string
   readonly family: string
   readonly hsmType: string
-  /** Counted from the simulator's start. Null if the HSM type was never changed. */
+  /**
+   * How long after the simulator's start a change of the HSM type can be rolled back. It's null if
+   * the type was never changed.
+   */
   readonly hsmTypeRollbackHours: number | null
   /**
-   * The API doesn't have the value `IPV6` yet, but its fields allow an HSM without an IPv4 address.
+   * Which addresses its HSMs have. The API doesn't have the value `IPV6` yet, but its fields allow
+   * an HSM without an IPv4 address.
    */
   readonly networkType: 'IPV4' | 'DUALSTACK' | 'IPV6'
-  /** Null on old clusters. */
+  /** `FIPS` or `NON_FIPS`, or null on old clusters. */
   readonly mode: string | null
   readonly state: string
   readonly sourceBackupId: string | null
@@ -55,13 +59,14 @@ export interface FleetKey {
   readonly label: string
   readonly type: 'ec' | 'aes'
   readonly owner: string
+  /** The names of the crypto users that can use the key too. */
   readonly sharedWith: readonly string[]
 }
 
 /** An HSM as it is when it starts. */
 export interface FleetHsm {
   readonly hsmId: string
-  /** If null, the simulator assigns an address. */
+  /** The HSM's address, or null to let the simulator assign one. */
   readonly eniIp: string | null
   readonly hsmType: string
   readonly state: string
@@ -81,7 +86,7 @@ export interface FleetUser
 export interface FleetBackup
   extends Pick<FleetCluster, 'clusterId' | 'region' | 'account' | 'hsmType' | 'mode'> {
   readonly backupId: string
-  /** Account IDs. */
+  /** The IDs of the other accounts that can use it. */
   readonly sharedWith: readonly string[]
   /** Seconds since 1970. A copy has the time of its source. */
   readonly createdAt: number
@@ -106,7 +111,7 @@ export interface FleetAccount {
   readonly accessKeyId: string
 }
 
-/** The fleet file is invalid. */
+/** The error for a fleet file that is unreadable or invalid. */
 export class FleetError extends Error {
   override readonly name = 'FleetError'
 

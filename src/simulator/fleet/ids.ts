@@ -6,17 +6,20 @@ type Seed = readonly (string | number)[]
 
 const ALPHABET = '234567abcdefghijklmnopqrstuvwxyz'
 
-/** In CloudHSM's format: a prefix such as `hsm-`, then 11 characters without 0, 1, 8 and 9. */
+/**
+ * Returns an ID in CloudHSM's format: a prefix such as `hsm-`, then 11 characters without 0, 1, 8
+ * and 9.
+ */
 export function deriveId(prefix: string, ...seed: Seed): string {
   return `${prefix}-${Array.from(digestOf(prefix, seed).subarray(0, 11), (byte) => ALPHABET[byte & 31]).join('')}`
 }
 
-/** In EC2's format: a prefix such as `vpc-`, then 17 hexadecimal digits. */
+/** Returns an ID in EC2's format: a prefix such as `vpc-`, then 17 hexadecimal digits. */
 export function deriveHexId(prefix: string, ...seed: Seed): string {
   return `${prefix}-${digestOf(prefix, seed).toString('hex').slice(0, 17)}`
 }
 
-/** `AKIA` marks a long-term key, and `ASIA` a temporary one. */
+/** Returns an account's access key ID. `AKIA` marks a long-term key, and `ASIA` a temporary one. */
 export function deriveAccessKey(prefix: 'AKIA' | 'ASIA', account: string): string {
   return (
     prefix +
@@ -27,7 +30,7 @@ export function deriveAccessKey(prefix: 'AKIA' | 'ASIA', account: string): strin
   )
 }
 
-/** Every Region has three Availability Zones. */
+/** Returns a Region's Availability Zones. Every simulated Region has three. */
 export function zonesOf(region: string): readonly string[] {
   return ['a', 'b', 'c'].map((letter) => region + letter)
 }

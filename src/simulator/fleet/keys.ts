@@ -3,9 +3,9 @@ import { FleetError, type FleetKey } from './fleet.js'
 import type { KeyDefinition } from './schema.js'
 
 /**
- * The keys of one cluster. The cluster's list overrides the fields of the family's keys with the
- * same label.
- * @param users of the family, and of any HSM in the cluster
+ * Returns the keys of one cluster. The cluster's list overrides the fields of the family's keys
+ * with the same label.
+ * @param users the users of the family, and of any HSM in the cluster
  * @throws {FleetError} for a key without an owner, or a user that doesn't exist
  */
 export function mergeKeys(

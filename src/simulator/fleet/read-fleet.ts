@@ -36,7 +36,10 @@ export function parseFleet(text: string, folder = '.'): Fleet {
   throw new FleetError(z.core.toDotPath(issue?.path ?? []), issue?.message ?? 'is invalid')
 }
 
-/** For a union, the issue inside the form that almost matches is the most helpful one. */
+/**
+ * Returns the most specific issues behind a schema's issue. For a union, those inside the form that
+ * almost matches are the most helpful.
+ */
 function innermostIssues(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
   const nested =
     issue.code === 'invalid_union' ? issue.errors.flat().filter(({ path }) => path.length > 0) : []

@@ -13,21 +13,22 @@ const region = pattern(/^[a-z]{2}(-[a-z]+)+-\d$/, 'a Region name such as eu-west
 const shortText = z.string().max(32)
 
 /**
- * A public key is PEM text, a path, or `generate`, which writes `keys/NAME.key` and `keys/NAME.pem`
+ * A public key: PEM text, a path, or `generate`, which writes `keys/NAME.key` and `keys/NAME.pem`
  * in the simulator's folder.
  */
 const publicKey = z.string().min(1).max(8192)
 const approvals = z.int().min(0).max(8).default(0)
 
 /**
- * A user has no defaults, because a cluster or an HSM can override single fields of the family's.
+ * An HSM user. It has no defaults, because a cluster or an HSM can override single fields of the
+ * family's.
  */
 const user = object({
   /** `CO` is an admin, and `CU` a crypto user. There are also `PCO`, `PRECO` and `AU`. */
   type: z.enum(USER_TYPES),
   name: pattern(/^\w{1,31}$/, 'a user name: 1 to 31 letters, digits or "_"'),
   password: z.string().min(7).max(32).optional(),
-  /** By default, IDs follow the order of the list, with AWS's `AU:app_user` second. */
+  /** The user ID. By default, IDs follow the order of the list, with AWS's `AU:app_user` second. */
   id: z.int().min(1).optional(),
   /** Whether a quorum key is registered. The default is true if there is a `quorumKey`. */
   mofnPubKey: z.boolean().optional(),
@@ -41,7 +42,10 @@ const user = object({
   absent: z.boolean().optional(),
 })
 
-/** A key has no defaults, because a cluster can override single fields of the family's. */
+/**
+ * A crypto user's key. It has no defaults, because a cluster can override single fields of the
+ * family's.
+ */
 const key = object({
   label: z.string().min(1).max(126),
   /**
@@ -51,7 +55,7 @@ const key = object({
   /** The name of a crypto user. */
   owner: shortText.optional(),
   sharedWith: z.array(shortText).max(MAX_SHARED_USERS).optional(),
-  /** A count makes that many keys: `LABEL-1`, `LABEL-2` and so on. */
+  /** How many such keys to make, labeled `LABEL-1`, `LABEL-2` and so on. */
   count: z.int().min(0).max(20_000).optional(),
 })
 
@@ -71,16 +75,19 @@ const cluster = object({
   clusterId: clusterId.optional(),
   region,
   account: account.optional(),
-  /** CMU needs `hsm1.medium`. */
+  /** The type of its HSMs. CMU needs `hsm1.medium`. */
   hsmType: shortText.default('hsm2m.medium'),
   /** How long after the simulator's start a change of the HSM type can be rolled back. */
   hsmTypeRollbackHours: z.number().min(0).max(24).optional(),
-  /** IPv6 addresses are IPv4-mapped, such as `::ffff:7f10:a`. */
+  /** Which addresses the HSMs have. IPv6 addresses are IPv4-mapped, such as `::ffff:7f10:a`. */
   networkType: z.enum(['IPV4', 'DUALSTACK', 'IPV6']).default('IPV4'),
-  /** AWS reports no mode for an old cluster. */
+  /** The cluster's mode. With `absent`, AWS reports none, as for an old cluster. */
   mode: z.enum(['FIPS', 'NON_FIPS', 'absent']).default('FIPS'),
   state: shortText.default('ACTIVE'),
-  /** A cluster with 0 HSMs is cold: `ACTIVE`, with a backup of its users and keys. */
+  /**
+   * The number of HSMs, or a list of them. A cluster with 0 HSMs is cold: `ACTIVE`, with a backup
+   * of its users and keys.
+   */
   hsms: z.union([z.int().min(0).max(28), z.array(hsm).max(28)], {
     error: 'must be a number from 0 to 28 or a list of HSMs',
   }),
@@ -100,7 +107,7 @@ const cluster = object({
   cloningQuorum: approvals,
 })
 
-/** A family's clusters share a masking key and a cluster certificate. */
+/** A family of clusters, which share a masking key and a cluster certificate. */
 const family = object({
   name: z.string().min(1).max(64),
   users: z.array(user).default([]),
@@ -110,7 +117,7 @@ const family = object({
 
 const secret = object({
   name: z.string().min(1),
-  /** The default is the first cluster's Region. */
+  /** The secret's Region, by default that of the first cluster. */
   region: region.optional(),
   /** The first value. A map becomes JSON. */
   value: z
@@ -127,7 +134,9 @@ const latencies = object(
 export const fleetFile = object({
   version: z.literal(1, { error: 'must be 1' }),
   families: z.array(family).min(1),
-  /** `lockstep-sim env` uses the first account. It can assume any role in the others. */
+  /**
+   * The AWS accounts. `lockstep-sim env` uses the first, which can assume any role in the others.
+   */
   accounts: z
     .array(object({ account, accessKeyId: z.string().min(16).max(128).optional() }))
     .default([]),
@@ -148,19 +157,24 @@ export const fleetFile = object({
     .default([]),
   /** Consecutive failed logins that lock a user. */
   lockoutLimit: z.int().min(1).max(1000).default(5),
-  /** See `core/switches.ts`. */
+  /** The switches, which `core/switches.ts` explains. */
   behaviour: object(SWITCHES).prefault({}),
 })
 
-/** A fleet file that has passed its schema. The types below are its parts. */
+/** A fleet file that has passed its schema. */
 export type FleetFile = z.infer<typeof fleetFile>
+/** An entry of a fleet file's `families`. */
 export type FamilyDefinition = z.infer<typeof family>
+/** An entry of a family's `clusters`. */
 export type ClusterDefinition = z.infer<typeof cluster>
+/** An entry of a cluster's `hsms`, if that is a list. */
 export type HsmDefinition = z.infer<typeof hsm>
+/** An entry of the `keys` of a family or a cluster. */
 export type KeyDefinition = z.infer<typeof key>
+/** An entry of the `users` of a family, a cluster or an HSM. */
 export type UserDefinition = z.infer<typeof user>
 
-/** Rejects unknown keys, and lists the valid ones. */
+/** Returns an object schema that rejects unknown keys, and lists the valid ones in its error. */
 function object<Shape extends z.ZodRawShape>(shape: Shape) {
   return z.strictObject(shape, {
     error: (issue) => {

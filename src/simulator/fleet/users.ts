@@ -8,9 +8,9 @@ type UserEntry = UserDefinition & { readonly path: string }
 const APPLIANCE_USER: UserEntry = { type: 'AU', name: 'app_user', path: '' }
 
 /**
- * The users of one HSM. Later lists override the fields of users with the same type and name. IDs
- * follow the order of first appearance, with AWS's `app_user` second, as on real HSMs.
- * @param lists of the family, the cluster and the HSM
+ * Returns the users of one HSM. Later lists override the fields of users with the same type and
+ * name. IDs follow the order of first appearance, with AWS's `app_user` second, as on real HSMs.
+ * @param lists the users of the family, the cluster and the HSM
  * @throws {FleetError} for a user without a password, or a duplicate name or ID
  */
 export function mergeUsers(

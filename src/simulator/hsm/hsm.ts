@@ -26,7 +26,7 @@ export interface LoginCounts {
   failed: number
 }
 
-/** The state that faults change while the HSM runs. Maps use `userMapKey`. */
+/** The state that faults change while the HSM runs. The maps are keyed by `userMapKey`. */
 class Conditions {
   readonly applicationSessions = new Map<string, number>()
   /** The password that a user's applications keep using, until that locks the user. */
@@ -34,29 +34,29 @@ class Conditions {
   /** Approvals required for user management and for cloning; 0 without a quorum. */
   quorum = 0
   cloningQuorum = 0
-  /** Overrides the switch of the same name. */
+  /** How long a quorum token is valid. Unless it's null, it overrides the switch of that name. */
   tokenSeconds: number | null = null
   wrongMaskingKey: Buffer | null = null
   /** How many more requests are throttled. */
   busyRequests = 0
   full = false
   enforcesMtls = false
-  /** A migration is in progress, so users can't be changed. */
+  /** Whether a migration is in progress, so that users can't be changed. */
   limitedWrite = false
-  /** No copy overwrites a user, whatever `syncUserExisting` says. */
+  /** Whether it refuses to overwrite a user with a copy, whatever `syncUserExisting` says. */
   refusesOverwrite = false
 }
 
 /**
- * One HSM's users, keys, sessions and logins, without a network. `requests.ts` leads to its other
- * operations.
+ * One HSM's users, keys, sessions and logins, without a network. `handleRequest` dispatches to its
+ * other operations.
  */
 export class SimulatedHsm {
   readonly conditions = new Conditions()
   readonly tokens = new Tokens()
-  /** By `userMapKey`. */
+  /** The login counts, by `userMapKey`. */
   readonly logins = new Map<string, LoginCounts>()
-  /** By reference, the oldest first. */
+  /** The keys by reference, the oldest first. */
   keys = new Map<string, ListedKey>()
   readonly #users = new Map<string, User>()
   readonly #sessions = new Set<Session>()
@@ -71,79 +71,97 @@ export class SimulatedHsm {
     this.replaceUsers(originalUsers)
   }
 
+  /** The key that encrypts copied users. It's the family's, unless a fault has replaced it. */
   get maskingKey(): Buffer {
     return this.conditions.wrongMaskingKey ?? this.familyKey
   }
 
-  /** By ascending ID. */
+  /** The users, by ascending ID. */
   get users(): readonly Readonly<User>[] {
     return [...this.#users.values()].sort((a, b) => a.id - b.id)
   }
 
+  /** Returns the user with this type and name. The name's case is ignored. */
   find(user: UserName): User | undefined {
     return this.#users.get(userMapKey(user))
   }
 
+  /** Returns the user with this name, whatever its type. The name's case is ignored. */
   findByName(name: string): User | undefined {
     return [...this.#users.values()].find((user) => user.name.toLowerCase() === name.toLowerCase())
   }
 
+  /** Returns the user that has this ID on this HSM. */
   findById(id: number): User | undefined {
     return [...this.#users.values()].find((user) => user.id === id)
   }
 
+  /** Returns the ID for a new user, which is one above the highest. */
   nextId(): number {
     return (this.users.at(-1)?.id ?? 0) + 1
   }
 
+  /** Stores a user, replacing any with the same type and name. */
   put(user: User): void {
     this.#users.set(userMapKey(user), user)
   }
 
+  /** Removes a user without any checks. Its keys stay. */
   remove(user: User): void {
     this.#users.delete(userMapKey(user))
   }
 
+  /** Changes a user's type and name in place, so that it keeps its ID and its sessions. */
   rename(user: User, { type, name }: Pick<User, 'type' | 'name'>): void {
     this.remove(user)
     this.put(Object.assign(user, { type, name }))
   }
 
+  /** Replaces all users with copies of these. */
   replaceUsers(users: readonly Readonly<User>[]): void {
     this.#users.clear()
     for (const user of users) this.put({ ...user })
   }
 
-  /** Also locks or unlocks the user. */
+  /** Sets a user's count of failed logins, and locks or unlocks the user accordingly. */
   setFailures(user: User, failures: number): void {
     user.failures = failures
     user.locked = failures >= this.rules.lockoutLimit
   }
 
-  /** Null if the user doesn't exist. This doesn't count as a login. */
+  /**
+   * Tells whether a user has a password, or returns null if the user doesn't exist. This doesn't
+   * count as a login.
+   */
   matches(name: UserName, password: string): boolean | null {
     const user = this.find(name)
     return user ? hasPassword(user, password) : null
   }
 
+  /** Opens a session without a login. `sdk5` is true for CloudHSM CLI, and false for CMU. */
   openSession(sdk5 = false): Session {
     const session: Session = { user: null, sdk5, challenge: null }
     this.#sessions.add(session)
     return session
   }
 
+  /** Ends a session, and deletes its quorum tokens. */
   closeSession(session: Session): void {
     this.#sessions.delete(session)
     this.tokens.remove((token) => token.session === session)
   }
 
-  /** Counts the sessions of utilities and of applications. */
+  /** Counts a user's sessions, both of utilities and of applications. */
   sessionCount(user: Readonly<User>): number {
     let count = this.conditions.applicationSessions.get(userMapKey(user)) ?? 0
     for (const session of this.#sessions) if (session.user === user) count += 1
     return count
   }
 
+  /**
+   * Logs a session in. A wrong password or signature counts toward the user's lockout. If stale
+   * clients still use another password, they lock the user right after a successful login.
+   */
   login(session: Session, { password, signature, ...name }: LoginRequest): HsmReply {
     const user = this.find(name)
     if (!user) return refused(STATUS.unknownUser)
@@ -176,6 +194,7 @@ export class SimulatedHsm {
     return refused(STATUS.loginFailure)
   }
 
+  /** Logs a session out, and deletes its quorum tokens. */
   logout(session: Session): HsmReply {
     if (!session.user) return refused(STATUS.notPermitted)
     session.user = null
@@ -189,7 +208,7 @@ export class SimulatedHsm {
     return { ok: true, digest: session.challenge.toString('base64') }
   }
 
-  /** A challenge can be used once. */
+  /** Tells whether a signature matches the session's challenge, and uses that challenge up. */
   #verifyChallenge(session: Session, publicKey: string | undefined, signature: string): boolean {
     const { challenge } = session
     session.challenge = null

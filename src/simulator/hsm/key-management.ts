@@ -5,7 +5,10 @@ import type { KeyRequest } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import { isAdmin, type Session } from './user.js'
 
-/** A shared user can use a key. Only its owner can share, unshare or delete it. */
+/**
+ * Carries out a request about keys. A user that a key is shared with can use it, but only its owner
+ * can share, unshare or delete it.
+ */
 export function handleKeyRequest(
   hsm: SimulatedHsm,
   session: Session,
@@ -44,7 +47,10 @@ function handleAsCryptoUser(
   return OK
 }
 
-/** Assumed: a new user with the name of a deleted one doesn't get its shares. */
+/**
+ * Unshares all keys from a deleted user. Assumed: a new user with the name of a deleted one doesn't
+ * get its shares.
+ */
 export function removeShares({ keys }: SimulatedHsm, name: string): void {
   for (const key of keys.values()) keys.set(key.reference, withoutShare(key, name.toLowerCase()))
 }
@@ -80,7 +86,10 @@ function listKeys(
   return { ok: true, references: keys.map(({ reference }) => reference) }
 }
 
-/** The source's half of `key replicate`, which an admin may run for any key. */
+/**
+ * Returns the keys that match a filter. This is the source's half of `key replicate`, which an
+ * admin may run for any key.
+ */
 function extractKeys(
   hsm: SimulatedHsm,
   { user }: Session,
@@ -93,7 +102,9 @@ function extractKeys(
   return mayExtract ? { ok: true, keys } : refused(STATUS.notOwner)
 }
 
-/** The destination's half. A key that is there already keeps its shares. */
+/**
+ * Stores a key at the destination of `key replicate`. A key that is there already keeps its shares.
+ */
 function insertKey(hsm: SimulatedHsm, { user }: Session, key: ListedKey): HsmReply {
   if (user?.name.toLowerCase() !== key.owner && !isAdmin(user)) return refused(STATUS.notOwner)
   if (!hsm.find({ type: 'CU', name: key.owner ?? '' })) return refused(STATUS.noSuchUser)

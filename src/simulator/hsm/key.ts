@@ -6,10 +6,10 @@ import { hash } from 'node:crypto'
  */
 export interface ListedKey {
   readonly reference: string
-  /** The owner is null if the HSM doesn't show it to this user. */
+  /** The owner's name, or null if the HSM doesn't show it to this user. */
   readonly owner: string | null
   readonly sharedWith: readonly string[]
-  /** The attributes have CloudHSM CLI's names. */
+  /** The attributes, by CloudHSM CLI's names. */
   readonly attributes: Readonly<Record<string, string | boolean>>
 }
 
@@ -19,7 +19,7 @@ export const MAX_SHARED_USERS = 7
 interface NewKey extends Pick<ListedKey, 'owner' | 'sharedWith'> {
   readonly label: string
   readonly id?: string | undefined
-  /** The reference and the check value are derived from the seed. */
+  /** The text that the reference and the check value are derived from. */
   readonly seed: string
 }
 

@@ -18,7 +18,9 @@ export const KEY_USAGE = 100
 /** The first line that an HSM sends. */
 export interface HsmHello {
   readonly hsmId: string
-  /** End-to-end encryption couldn't be set up. */
+  /**
+   * Whether the HSM is in limited commands mode, because end-to-end encryption couldn't be set up.
+   */
   readonly limited: boolean
   readonly enforcesMtls: boolean
   readonly hsmType: string
@@ -36,11 +38,11 @@ export interface Approval extends UserName {
 /** A login to one HSM. */
 export interface LoginRequest extends UserName {
   readonly password: string
-  /** For MFA: over the session's challenge, in base64. */
+  /** The MFA signature over the session's challenge, in base64. */
   readonly signature?: string | undefined
 }
 
-/** A user with the password that it's to get. */
+/** A user with its new password. */
 export interface ChangePasswordRequest extends UserName {
   readonly password: string
 }
@@ -69,7 +71,7 @@ export type HsmRequest =
   | { readonly op: 'delete-tokens'; readonly scope: 'user' | 'all' }
   | { readonly op: 'logout' | 'list' | 'challenge' | 'tokens' | 'e2e' }
 
-/** Each operation can have a latency and be the target of a fault. */
+/** The names of an HSM's operations. Each can have a latency and be the target of a fault. */
 export const OPERATIONS = [
   'connect',
   'login',
@@ -102,7 +104,10 @@ export const OPERATIONS = [
 /** A value of `--operation`, or a key of `latencyMs`. */
 export type Operation = (typeof OPERATIONS)[number]
 
-/** CloudHSM CLI shows the lock. CMU shows the ID and the failed logins. */
+/**
+ * A user as an HSM lists it, without its password and keys. CloudHSM CLI shows the lock. CMU shows
+ * the ID and the failed logins.
+ */
 export type ListedUser = Readonly<Omit<User, 'password' | 'quorumKey' | 'mfaKey'>>
 
 /** A quorum token as one HSM lists it. */

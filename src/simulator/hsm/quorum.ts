@@ -5,13 +5,17 @@ import { type HsmReply, OK, refused, STATUS } from './status.js'
 import { isSignedBy } from './tokens.js'
 import { isAdmin, type Session } from './user.js'
 
-/** AWS's "M value"; 0 without a quorum. */
+/** Returns how many approvals a service needs (AWS's "M value"), or 0 without a quorum. */
 export function requiredApprovals({ conditions }: SimulatedHsm, service: number): number {
   if (service === SERVICE.userManagement) return conditions.quorum
   return service === SERVICE.cloning ? conditions.cloningQuorum : 0
 }
 
-/** A service can have one token, or one of each admin: `tokenLimit` decides. */
+/**
+ * Creates a quorum token for the logged-in admin, and returns its record in base64. An admin can
+ * have one token for each service. For CloudHSM CLI, the switch `tokenLimit` decides whether
+ * another admin's token is in the way too.
+ */
 export function createToken(
   hsm: SimulatedHsm,
   session: Session,

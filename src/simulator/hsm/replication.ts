@@ -10,7 +10,10 @@ import { isAdmin, isSameHash, type Session, type User } from './user.js'
 const NONCE_BYTES = 12
 const HEADER_BYTES = NONCE_BYTES + 16
 
-/** The source's half of `syncUser` and of `user replicate`. */
+/**
+ * Returns a user as a masked object. This is the source's half of `syncUser` and of
+ * `user replicate`.
+ */
 export function extractMaskedUser(
   hsm: SimulatedHsm,
   session: Session,
@@ -21,7 +24,10 @@ export function extractMaskedUser(
   return user ? { ok: true, object: maskUser(hsm, user) } : refused(STATUS.noSuchUser)
 }
 
-/** The destination's half of CMU's `syncUser`. */
+/**
+ * Adds or overwrites the user in a masked object. This is the destination's half of CMU's
+ * `syncUser`.
+ */
 export function insertMaskedUser(hsm: SimulatedHsm, session: Session, object: string): HsmReply {
   return withUnmasked(hsm, session, object, (incoming) =>
     withApproval(hsm, session, SERVICE.cloning, () => syncUser(hsm, incoming)),
@@ -43,8 +49,9 @@ function syncUser(hsm: SimulatedHsm, incoming: User): HsmReply {
 }
 
 /**
- * The destination's half of `user replicate`. Assumed: an existing user gets the password, but only
- * if its other attributes match.
+ * Adds or overwrites the user in a masked object. This is the destination's half of
+ * `user replicate`. Assumed: an existing user gets the password, but only if its other attributes
+ * match.
  * @param locked whether the user is locked at the source
  */
 export function replicateMaskedUser(
@@ -62,7 +69,10 @@ export function replicateMaskedUser(
   })
 }
 
-/** Assumed: the user keeps its ID, and the caller's own session doesn't block the change. */
+/**
+ * Overwrites an existing user for `user replicate`. Assumed: the user keeps its ID, and the
+ * caller's own session doesn't block the change.
+ */
 function replicateOnto(
   hsm: SimulatedHsm,
   session: Session,
@@ -87,6 +97,7 @@ export function restoreMaskedUser(hsm: SimulatedHsm, session: Session, object: s
   })
 }
 
+/** Passes the user in a masked object to `write`, if the session may change users now. */
 function withUnmasked(
   hsm: SimulatedHsm,
   session: Session,
@@ -99,7 +110,7 @@ function withUnmasked(
   return hsm.conditions.limitedWrite ? refused(STATUS.limitedWrite) : write(user)
 }
 
-/** Assumed: a new user keeps its ID if that is free. */
+/** Adds a copied user. Assumed: it keeps its ID if that is free. */
 function addUser(hsm: SimulatedHsm, user: User): HsmReply {
   if (hsm.conditions.full) return refused(STATUS.full)
   hsm.put({ ...user, id: hsm.findById(user.id) ? hsm.nextId() : user.id })
@@ -131,8 +142,8 @@ export function maskUser({ maskingKey, hsmType }: SimulatedHsm, user: User): str
 }
 
 /**
- * Returns null if the object is damaged or from another family. Assumed: an hsm1.medium can't read
- * one from an hsm2m.medium either.
+ * Decrypts the user in a masked object, or returns null if the object is damaged or from another
+ * family. Assumed: an hsm1.medium can't read one from an hsm2m.medium either.
  */
 function unmaskUser(hsm: SimulatedHsm, object: string): User | null {
   const bytes = Buffer.from(object, 'base64')

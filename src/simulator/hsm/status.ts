@@ -13,12 +13,15 @@ export type HsmReply<T = object> = ({ readonly ok: true } & T) | HsmRefusal
 /** A success without fields. */
 export const OK = { ok: true } as const
 
-/** Returns the reply for a status. */
+/** Returns the reply that refuses a request with this status. */
 export function refused(status: HsmStatus): HsmRefusal {
   return { ok: false, status }
 }
 
-/** If you have a transcript of a real HSM, correct the assumed values here. */
+/**
+ * The reasons for which an HSM refuses a request. If you have a transcript of a real HSM, correct
+ * the assumed values here.
+ */
 export const STATUS = {
   unknownUser: {
     code: 0x9d,

@@ -1,22 +1,25 @@
 import { constants, publicDecrypt, randomBytes } from 'node:crypto'
 import type { Session, User } from './user.js'
 
-/** Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`. */
+/**
+ * How many tokens an HSM can hold.
+ * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`.
+ */
 const MAX_TOKENS = 1_024
 
-/** Assumed from AWS's sample: each HSM adds this many bytes to the data that approvers sign. */
+/** How many bytes each HSM adds to the data that approvers sign. Assumed from AWS's sample. */
 const RECORD_BYTES = 80
 
 /** An admin's request for the approval of one operation. */
 export interface Token {
   readonly owner: User
   readonly service: number
-  /** The token is deleted when this session logs out or closes. */
+  /** The session that created the token. The token is deleted when it logs out or closes. */
   readonly session: Session
   readonly record: Buffer
   /** Milliseconds since 1970. */
   readonly expiresAt: number
-  /** Names in lowercase. */
+  /** The names of the admins who have approved it, in lowercase. */
   readonly approvers: Set<string>
 }
 
@@ -25,15 +28,18 @@ export class Tokens {
   #tokens: Token[] = []
   #created = 0
 
+  /** The tokens that haven't expired. */
   get active(): readonly Token[] {
     this.remove(({ expiresAt }) => expiresAt <= Date.now())
     return this.#tokens
   }
 
+  /** Whether there is no room for another token. */
   get isFull(): boolean {
     return this.active.length >= MAX_TOKENS
   }
 
+  /** Adds and returns a token without approvals. The caller checks the limits. */
   create(session: Session, owner: User, service: number, validSeconds: number): Token {
     this.#created += 1
     const now = Date.now()
@@ -50,6 +56,7 @@ export class Tokens {
     return token
   }
 
+  /** Deletes the tokens for which `matches` returns true. */
   remove(matches: (token: Token) => boolean): void {
     this.#tokens = this.#tokens.filter((token) => !matches(token))
   }

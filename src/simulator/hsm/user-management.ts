@@ -16,7 +16,10 @@ import {
 
 // The order of the checks decides which status a client gets if several apply.
 
-/** Admins can change any password, other users only their own. */
+/**
+ * Changes a password, which also unlocks the user and drops its MFA and quorum keys. Admins can
+ * change any password, and other users only their own.
+ */
 export function changePassword(
   hsm: SimulatedHsm,
   session: Session,
@@ -68,7 +71,7 @@ export function createUser(
   })
 }
 
-/** Returns the deleted user as a masked object, so that CMU can roll back. */
+/** Deletes a user, and returns it as a masked object, so that CMU can roll back. */
 export function deleteUser(
   hsm: SimulatedHsm,
   session: Session,

@@ -1,11 +1,12 @@
 import { hash, randomBytes } from 'node:crypto'
 
 /**
- * CMU's codes. CO, PCO and PRECO are admins, CU is a crypto user, and AU is AWS's appliance user.
+ * CMU's codes for the types of users. CO, PCO and PRECO are admins, CU is a crypto user, and AU is
+ * AWS's appliance user.
  */
 export const USER_TYPES = ['CO', 'CU', 'AU', 'PCO', 'PRECO'] as const
 
-/** One of CMU's codes, which the simulator uses for both utilities. */
+/** A user's type as CMU's code, which the simulator uses for both utilities. */
 export type UserType = (typeof USER_TYPES)[number]
 
 /** A user as a client names it. The type may be invalid. */
@@ -19,7 +20,7 @@ export interface User {
   id: number
   type: UserType
   name: string
-  /** Null if the user can't log in, like AWS's `app_user`. */
+  /** The password's hash, or null if the user can't log in, like AWS's `app_user`. */
   password: PasswordHash | null
   /** Whether a quorum key is registered. */
   mofnPubKey: boolean
@@ -35,7 +36,7 @@ export interface User {
 /** One connection's login. A closed session keeps its user, for requests that are still queued. */
 export interface Session {
   user: User | null
-  /** Client SDK 5 gets its own status if an MFA signature is missing. */
+  /** Whether the client is SDK 5, which gets its own status if an MFA signature is missing. */
   readonly sdk5: boolean
   /** The digest that this session must sign for MFA. */
   challenge: Buffer | null
@@ -51,7 +52,10 @@ export function isAdmin(user: User | null | undefined): user is User {
   return ['CO', 'PCO', 'PRECO'].includes(user?.type ?? '')
 }
 
-/** Salted SHA-256. It's cheap on purpose, so that a fleet with a thousand users starts quickly. */
+/**
+ * A password's salted SHA-256 hash. It's cheap on purpose, so that a fleet with a thousand users
+ * starts quickly.
+ */
 export interface PasswordHash {
   readonly salt: string
   readonly digest: string
@@ -63,12 +67,15 @@ export function hashPassword(password: string): PasswordHash {
   return { salt, digest: digestOf(salt, password) }
 }
 
-/** Compares a password without counting a login. */
+/** Tells whether a user has a password, without counting a login. */
 export function hasPassword(user: User, password: string): boolean {
   return user.password !== null && user.password.digest === digestOf(user.password.salt, password)
 }
 
-/** True for copies of one hash. Equal passwords that were set separately have different salts. */
+/**
+ * Tells whether two hashes are copies of each other. Equal passwords that were set separately have
+ * different salts.
+ */
 export function isSameHash(a: PasswordHash | null, b: PasswordHash | null): boolean {
   return a?.digest === b?.digest
 }

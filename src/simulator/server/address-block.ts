@@ -2,11 +2,11 @@ import { hash } from 'node:crypto'
 import { createServer, type Server } from 'node:net'
 import { listen, stopListening } from '../core/network.js'
 
-/** A listener on this port of a block's first address claims the block. */
+/** The control server's port. Listening on it at a block's first address claims that block. */
 export const CONTROL_PORT = 2220
 const FIRST_OFFSET = 10
 const HSMS_PER_BLOCK = 240
-/** For HSMs that faults add. */
+/** How many addresses are reserved for HSMs that faults add. */
 const SPARE_ADDRESSES = 8
 const MAX_ATTEMPTS = 200
 
@@ -14,8 +14,9 @@ const MAX_ATTEMPTS = 200
 export interface AddressBlock {
   /** The address of the AWS endpoint and the control server. */
   readonly host: string
-  /** Null beyond the end of the block. */
+  /** Returns the address of an HSM, or null beyond the end of the block. */
   address(hsmIndex: number): string | null
+  /** Stops the control server, which frees the block for other simulators. */
   release(): Promise<unknown>
 }
 
@@ -44,7 +45,10 @@ export async function claimBlock(
   throw new Error(`no free block of loopback addresses after ${MAX_ATTEMPTS} attempts`)
 }
 
-/** Skips 127.0 to 127.15, because resolvers and package managers use some of those addresses. */
+/**
+ * Returns the first three octets of a block. It skips 127.0 to 127.15, because resolvers and
+ * package managers use some of those addresses.
+ */
 function prefixOf(block: number): string {
   return `127.${16 + (block >> 8)}.${block & 255}`
 }

@@ -15,7 +15,7 @@ export interface SimulatedBackup extends ReportedBackup {
 
 /** The backups of all accounts and Regions. */
 export class Backups {
-  /** In the order in which they were made. */
+  /** All backups, in the order in which they were made. */
   all: readonly SimulatedBackup[]
   #createdCount = 0
 
@@ -27,7 +27,10 @@ export class Backups {
     )
   }
 
-  /** @param createdAt seconds since 1970 */
+  /**
+   * Adds and returns a backup of a cluster, which is `READY` at once.
+   * @param createdAt seconds since 1970
+   */
   create(
     cluster: FleetCluster,
     contents: HsmContents,
@@ -47,6 +50,7 @@ export class Backups {
     })
   }
 
+  /** Copies a backup to another Region, and returns the copy. */
   copy(source: SimulatedBackup, region: string): SimulatedBackup {
     const copiedAt = Math.max(source.createdAt, Date.now() / 1000)
     const copy = { region: source.region, backupId: source.backupId, copiedAt }

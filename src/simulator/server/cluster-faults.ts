@@ -18,7 +18,7 @@ type Toggle = (
   on: boolean,
 ) => Promise<readonly HsmServer[]>
 
-/** What these faults created, for `--off`. */
+/** The HSMs and backups that faults have created, so that `--off` finds them. */
 const addedServers = new WeakSet<HsmServer>()
 const joiningServers = new WeakSet<HsmServer>()
 const createdBackups = new WeakSet<SimulatedBackup>()
@@ -81,7 +81,7 @@ export const CLUSTER_FAULTS: Record<FaultOf<'cluster'>, Toggle> = {
   },
 }
 
-/** The users and keys of the cluster's first HSM or, if it has none, of its backup. */
+/** Returns the users and keys of the cluster's first HSM or, if it has none, of its backup. */
 function currentContents(simulator: Simulator, cluster: FleetCluster): HsmContents {
   const [first] = simulator.serversOf(cluster)
   if (first) return copyContents(first.hsm)

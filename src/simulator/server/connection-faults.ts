@@ -11,19 +11,19 @@ export interface ConnectionFault {
     | 'drop'
     | 'die-after'
     | 'late'
-  /** Null means every operation that changes users. */
+  /** The affected operation, or null for every operation that changes users. */
   readonly operation: Operation | null
-  /** By `userMapKey`. Null means every user. */
+  /** The `userMapKey` of the affected user, or null for every user. */
   readonly user: string | null
-  /** Affects only this matching call. Calls count from 1 after the fault is turned on. */
+  /** The only matching call that it affects. Calls count from 1 after the fault is turned on. */
   readonly nth: number | null
-  /** Affects this matching call and all later ones. */
+  /** The first matching call that it affects. It also affects all later ones. */
   readonly from: number | null
-  /** For `slow` and `late`. */
+  /** The delay of `slow` and `late`. */
   readonly ms: number
-  /** For `drop`: the HSM executes the request before the connection drops. */
+  /** Whether the HSM executes the request before `drop` ends the connection. */
   readonly executes: boolean
-  /** For `refuse-login`: the refusal counts as a failed login. */
+  /** Whether a refusal by `refuse-login` counts as a failed login. */
   readonly counted: boolean
 }
 
@@ -40,11 +40,12 @@ const WRITES: readonly Operation[] = [
 export class ConnectionFaults {
   #active: (ConnectionFault & { calls: number })[] = []
 
+  /** Turns a fault on, and starts to count its calls. */
   add(fault: ConnectionFault): void {
     this.#active.push({ ...fault, calls: 0 })
   }
 
-  /** Null for `operation` or `user` means any. */
+  /** Turns off the matching faults. Null for `operation` or `user` means any. */
   remove(kind: ConnectionFault['kind'], operation: Operation | null, user: string | null): void {
     this.#active = this.#active.filter(
       (fault) =>
@@ -54,10 +55,12 @@ export class ConnectionFaults {
     )
   }
 
+  /** Tells whether a fault of this kind is on. */
   has(kind: ConnectionFault['kind']): boolean {
     return this.#active.some((fault) => fault.kind === kind)
   }
 
+  /** The sum of the delays that `slow` adds to each operation. */
   get delayMs(): number {
     return this.#active.reduce((sum, fault) => sum + (fault.kind === 'slow' ? fault.ms : 0), 0)
   }

@@ -13,7 +13,7 @@ import { applyFault } from './apply-fault.js'
 import type { Shells } from './shells.js'
 import type { Simulator } from './simulator.js'
 
-/** What the requests act on. */
+/** The parts of a running simulator that control requests act on. */
 export interface ControlContext {
   readonly simulator: Simulator
   readonly shells: Shells

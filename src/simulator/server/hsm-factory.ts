@@ -18,13 +18,16 @@ export class HsmFactory {
   readonly #userLists = new Map<readonly FleetUser[], readonly User[]>()
   readonly #keyLists = new Map<readonly FleetKey[], readonly ListedKey[]>()
 
-  /** @param keysFolder for generated key pairs */
+  /** @param keysFolder the folder that generated key pairs are written to */
   constructor(
     private readonly fleet: Fleet,
     private readonly keysFolder: string,
   ) {}
 
-  /** @throws {SimulatorError} `KEY_UNUSABLE` */
+  /**
+   * Creates an HSM with the users, keys and quorum of the fleet file.
+   * @throws {SimulatorError} `KEY_UNUSABLE` if a user's public key is unreadable or not RSA 2048
+   */
   create(
     { family, quorum, cloningQuorum, keys }: FleetCluster,
     { users, hsmType }: FleetHsm,
@@ -56,7 +59,10 @@ export class HsmFactory {
     }
   }
 
-  /** A user has one generated pair, for quorum and MFA. */
+  /**
+   * Reads or generates a user's public key, in PEM. A user has one generated pair, for quorum and
+   * MFA.
+   */
   #loadPublicKey(userName: string, source: string | null): string | undefined {
     if (source === null) return undefined
     if (source !== 'generate')
@@ -78,7 +84,10 @@ function createKeys(family: string, { type, ...fleetKey }: FleetKey): ListedKey[
   return [createKey('public-key', publicKey), createKey('private-key', key)]
 }
 
-/** @param source PEM text, or a path relative to `folder` */
+/**
+ * Reads a 2048-bit RSA public key, and returns it in PEM.
+ * @param source PEM text, or a path relative to `folder`
+ */
 function readKey(userName: string, source: string, folder: string): string {
   const isText = source.includes('-----BEGIN')
   try {
@@ -91,7 +100,7 @@ function readKey(userName: string, source: string, folder: string): string {
   }
 }
 
-/** Reuses the pair of an earlier run. */
+/** Writes a key pair unless an earlier run has left one, and returns the public key in PEM. */
 function generateKey(folder: string, name: string): string {
   const [privatePath, publicPath] = [join(folder, `${name}.key`), join(folder, `${name}.pem`)]
   if (existsSync(privatePath) && existsSync(publicPath)) return readFileSync(publicPath, 'utf8')

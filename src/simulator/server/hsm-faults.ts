@@ -141,7 +141,7 @@ function connectionFault(kind: ConnectionFault['kind']): Toggle {
   }
 }
 
-/** Skips HSMs that don't have the user of `--user`. */
+/** Returns a toggle that acts on the user of `--user`, and skips HSMs that don't have it. */
 function userFault(
   toggle: (server: HsmServer, user: User, options: FaultOptions, on: boolean) => void,
 ): Toggle {

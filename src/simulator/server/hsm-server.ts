@@ -18,9 +18,9 @@ import { type ConnectionFault, ConnectionFaults } from './connection-faults.js'
 
 interface HsmServerOptions extends Pick<FleetHsm, 'hsmId' | 'state'>, Pick<Fleet, 'latencyMs'> {
   readonly zone: string
-  /** In 127/8. */
+  /** The HSM's IPv4 address, in 127.0.0.0/8. */
   readonly address: string
-  /** Addresses of the running HSMs in its cluster. */
+  /** Returns the addresses of the running HSMs in its cluster. */
   readonly peers: () => readonly string[]
   readonly outages: Outages
 }
@@ -30,20 +30,22 @@ interface Connection {
   readonly session: Session
   /** The address that the utility connects from. */
   readonly caller: string | null
-  /** After a fault has swallowed one reply, the connection gets no others. */
+  /**
+   * Whether replies are withheld. After a fault has swallowed one reply, the connection gets no
+   * others.
+   */
   isMuted: boolean
 }
 
 /** One HSM on the network: its address, ports, connections and their faults. */
 export class HsmServer {
-  /**
-   * The fault `replaced` changes the ID that the HSM gives, and optionally the one that AWS
-   * reports.
-   */
+  /** The ID that the HSM started with. */
   readonly originalId: string
+  /** The ID that the HSM gives to utilities. The fault `replaced` changes it. */
   hsmId: string
+  /** The ID that AWS reports. The fault `replaced` changes it only with `--aws-too`. */
   reportedId: string
-  /** As AWS reports it. */
+  /** The state that AWS reports, such as `ACTIVE`. */
   state: string
   readonly ipv4: string | null
   readonly ipv6: string | null
@@ -66,26 +68,29 @@ export class HsmServer {
     this.ipv6 = cluster.networkType === 'IPV4' ? null : toMappedIpv6(options.address)
   }
 
+  /** Its IPv4 address or, if it has none, its IPv6 address. */
   get address(): string {
     return this.ipv4 ?? toMappedIpv6(this.options.address)
   }
 
+  /** Whether a real HSM in this state would accept connections. */
   get isRunning(): boolean {
     return this.state === 'ACTIVE' || this.state === 'DEGRADED'
   }
 
+  /** Returns the HSM as AWS reports it now. */
   report(): ReportedHsm {
     const { reportedId, ipv4, ipv6, hsm, state, options } = this
     return { hsmId: reportedId, zone: options.zone, ipv4, ipv6, hsmType: hsm.hsmType, state }
   }
 
-  /** Ends its creation. */
+  /** Completes the HSM's creation: it becomes `ACTIVE`, and starts to listen. */
   async activate(): Promise<void> {
     this.state = 'ACTIVE'
     await this.start()
   }
 
-  /** Does nothing in a state in which a real HSM wouldn't accept connections. */
+  /** Starts to listen, unless a real HSM in this state wouldn't accept connections. */
   async start(): Promise<void> {
     if (this.#listeners.length > 0 || !this.isRunning) return
     // CMU doesn't support hsm2m.medium.
@@ -102,12 +107,14 @@ export class HsmServer {
     )
   }
 
+  /** Stops listening, and closes all connections. */
   async stop(): Promise<void> {
     const closed = this.#listeners.splice(0).map(stopListening)
     this.closeConnections()
     await Promise.all(closed)
   }
 
+  /** Closes all open connections, without closing the ports. */
   closeConnections(): void {
     for (const socket of this.#sockets) socket.destroy()
   }
@@ -119,7 +126,10 @@ export class HsmServer {
         socket.destroy()
   }
 
-  /** Whether an outage swallows a message. Its connection is then closed when the silence ends. */
+  /**
+   * Tells whether an outage swallows a message. Its connection is then closed when the silence
+   * ends.
+   */
   #losesMessage({ socket, caller }: Connection): boolean {
     const { outages } = this.options
     if (outages.find(this.cluster.region, caller) === null) return false
@@ -210,7 +220,10 @@ export class HsmServer {
     return handleRequest(this.hsm, session, request)
   }
 
-  /** An HSM runs one operation at a time, in the order of arrival. */
+  /**
+   * Queues an operation, to run after its latency. An HSM runs one operation at a time, in the
+   * order of arrival.
+   */
   #enqueue(operation: Operation, run: () => void): void {
     const ms = this.options.latencyMs[operation] + this.faults.delayMs
     this.#queue = this.#queue.then(async () => {
@@ -224,7 +237,10 @@ export class HsmServer {
   }
 }
 
-/** For example `::ffff:7f10:a`. Loopback has no other IPv6 addresses, except `::1`. */
+/**
+ * Returns the IPv4-mapped address, such as `::ffff:7f10:a`. Loopback has no other IPv6 addresses,
+ * except `::1`.
+ */
 function toMappedIpv6(ipv4: string): string {
   const [a = 0, b = 0, c = 0, d = 0] = ipv4.split('.').map(Number)
   return `::ffff:${((a << 8) | b).toString(16)}:${((c << 8) | d).toString(16)}`

@@ -22,7 +22,10 @@ export const PROVISIONING: Readonly<Record<string, ProvisioningHandler>> = {
   CreateCluster: createCluster,
 }
 
-/** `CreateHsm` has no idempotency token, so a repeated call makes another HSM. */
+/**
+ * Starts to add an HSM to a cluster. `CreateHsm` has no idempotency token, so a repeated call makes
+ * another HSM.
+ */
 async function createHsm(simulator: Simulator, call: AwsCall): Promise<object> {
   const cluster = findCluster(simulator, call)
   const zone = requiredField(call, 'AvailabilityZone')
@@ -70,7 +73,7 @@ async function deleteHsm(simulator: Simulator, call: AwsCall): Promise<object> {
   return { HsmId: server.reportedId }
 }
 
-/** As at AWS, the answer lacks the ID of the copy. */
+/** Starts to copy a backup. As at AWS, the answer lacks the ID of the copy. */
 async function copyBackupToRegion(simulator: Simulator, call: AwsCall): Promise<object> {
   const source = findReadyBackup(
     ownedBy(call, simulator.backups()),
@@ -150,7 +153,10 @@ function findCluster({ allClusters }: Simulator, call: AwsCall): FleetCluster {
   return cluster
 }
 
-/** @param id an ID or an ARN */
+/**
+ * Returns the backup with an ID or an ARN.
+ * @throws {AwsError} if it's missing or isn't `READY`
+ */
 function findReadyBackup(backups: readonly SimulatedBackup[], id: string): SimulatedBackup {
   const backup = backups.find(({ backupId }) => backupId === id.split('/').at(-1))
   if (!backup) throw notFound(id)

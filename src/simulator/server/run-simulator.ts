@@ -13,7 +13,7 @@ import { Shells } from './shells.js'
 import { Simulator } from './simulator.js'
 import { unusableFolderError } from './wrappers.js'
 
-/** The line that `lockstep-sim start` prints. */
+/** The line of JSON that `lockstep-sim start` prints once the fleet is running. */
 export interface ReadyLine {
   readonly ready: true
   /** URL of the AWS endpoint. */
@@ -21,8 +21,9 @@ export interface ReadyLine {
   /** Paths of the simulated `cloudhsm_mgmt_util` and `cloudhsm-cli`. */
   readonly managementUtility: string
   readonly cloudhsmCli: string
-  /** For lockstep and for AWS's own clients. */
+  /** The environment variables for lockstep and for AWS's own clients. */
   readonly env: Readonly<Record<string, string>>
+  /** The path of the `ControlFile`. */
   readonly control: string
 }
 

@@ -6,8 +6,9 @@ import type { Simulator } from './simulator.js'
 import { type Wrappers, writeWrappers } from './wrappers.js'
 
 /**
- * The hosts that use a simulator. Each has utilities of its own, because lockstep passes them no
- * variable that could name the host. Null is the host without a name.
+ * The shell environments of the hosts that use a simulator. Each host has utilities of its own,
+ * because lockstep passes them no variable that could name the host. Null is the host without a
+ * name.
  */
 export class Shells {
   readonly #wrappers = new Map<string | null, Wrappers>()
@@ -42,6 +43,7 @@ export class Shells {
     }
   }
 
+  /** Returns a host's shell environment, after writing its utilities if it's new. */
   open(host: string | null): ShellEnvironment {
     const folder = this.#folderOf(host)
     const variables = {

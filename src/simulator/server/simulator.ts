@@ -18,7 +18,10 @@ import { Backups, type HsmContents, type SimulatedBackup } from './backups.js'
 import type { HsmFactory } from './hsm-factory.js'
 import { HsmServer } from './hsm-server.js'
 
-/** A call of CloudHSM's API that changes a running fleet. Importing these would make a cycle. */
+/**
+ * The handler of a call to CloudHSM that changes a running fleet. The handlers are passed to the
+ * constructor, because importing them here would make a cycle.
+ */
 export type ProvisioningHandler = (simulator: Simulator, call: AwsCall) => Promise<object>
 
 /** A running fleet: its HSMs, and the AWS endpoint that reports them. */
@@ -29,7 +32,7 @@ export class Simulator implements AwsState {
   readonly outages = new Outages()
   readonly secrets: Secrets
   readonly messages: SnsMessage[] = []
-  /** Those of the fleet file, and those that were restored from a backup. */
+  /** The clusters of the fleet file, and those that were restored from a backup. */
   readonly allClusters: FleetCluster[]
   readonly backupStore: Backups
   /** Called after an HSM was added or removed. */
@@ -39,7 +42,7 @@ export class Simulator implements AwsState {
   readonly #endpoint: Server = createAwsEndpoint(this)
   readonly #startedAtSeconds = Math.floor(Date.now() / 1000)
   readonly #timers: NodeJS.Timeout[] = []
-  /** Includes removed HSMs, so that an address is never reused. */
+  /** How many HSMs were created. It includes removed ones, so that an address is never reused. */
   #createdHsms = 0
 
   constructor(
@@ -66,7 +69,10 @@ export class Simulator implements AwsState {
     for (const secret of fleet.secrets) this.#createSecret(secret)
   }
 
-  /** @throws the system's error if an address is in use */
+  /**
+   * Opens the ports of the AWS endpoint and of the HSMs.
+   * @throws the system's error if an address is in use
+   */
   async start(): Promise<void> {
     await Promise.all([
       listen(this.#endpoint, this.block.host, 0),
@@ -74,6 +80,7 @@ export class Simulator implements AwsState {
     ])
   }
 
+  /** Closes all ports and connections, and cancels any provisioning that is under way. */
   async stop(): Promise<void> {
     for (const timer of this.#timers) clearTimeout(timer)
     this.#endpoint.closeAllConnections()
@@ -83,22 +90,27 @@ export class Simulator implements AwsState {
     ])
   }
 
+  /** Whether the endpoint hides that it's the simulator. */
   get posesAsAws(): boolean {
     return this.fleet.switches.posesAsAws
   }
 
+  /** The URL of the AWS endpoint, which is known only after `start`. */
   get endpointUrl(): string {
     return `http://${this.block.host}:${(this.#endpoint.address() as AddressInfo).port}`
   }
 
+  /** Returns a cluster's HSMs in any state, the oldest first. */
   serversOf(cluster: FleetCluster): readonly HsmServer[] {
     return this.servers.filter((server) => server.cluster === cluster)
   }
 
+  /** Returns all clusters as AWS reports them now. */
   clusters(): readonly ReportedCluster[] {
     return this.allClusters.map((cluster) => this.report(cluster))
   }
 
+  /** Returns one cluster as AWS reports it now. */
   report(cluster: FleetCluster): ReportedCluster {
     const hsms = this.serversOf(cluster).map((server) => server.report())
     const isStarting =
@@ -117,23 +129,28 @@ export class Simulator implements AwsState {
     }
   }
 
+  /** Returns the backups of all accounts and Regions. */
   backups(): readonly SimulatedBackup[] {
     return this.backupStore.all
   }
 
+  /** Returns the handler of a call to CloudHSM that changes the fleet, if the action is one. */
   findProvisioning(action: string) {
     const operation = this.provisioning[action]
     return operation && ((_state: AwsState, call: AwsCall) => operation(this, call))
   }
 
-  /** Finishes something after `provisionMs`. With 0, it's finished when this resolves. */
+  /** Schedules `finish` to run after `provisionMs`. If that is 0, it has run when this resolves. */
   async provision(finish: () => unknown): Promise<void> {
     const { provisionMs } = this.fleet.switches
     if (provisionMs === 0) await finish()
     else this.#timers.push(setTimeout(finish, provisionMs).unref())
   }
 
-  /** The new HSM accepts no connections, so it misses every change until it's activated. */
+  /**
+   * Adds an HSM in the state `CREATE_IN_PROGRESS`. It accepts no connections, so it misses every
+   * change until it's activated.
+   */
   addHsm(cluster: FleetCluster, contents: HsmContents, zone?: string): HsmServer {
     const { clusterId, users, hsms } = cluster
     const { hsmType } = hsms[0] ?? cluster
@@ -148,6 +165,7 @@ export class Simulator implements AwsState {
     return server
   }
 
+  /** Removes an HSM from its cluster, and closes its ports. */
   async removeHsm(server: HsmServer): Promise<void> {
     this.servers = this.servers.filter((other) => other !== server)
     this.onHsmsChanged()

@@ -10,7 +10,7 @@ import { CLIENT_PORT } from '../hsm/protocol.js'
 import { IGNORED_SIGNALS_VARIABLE } from '../utility/process.js'
 import type { Simulator } from './simulator.js'
 
-/** The utilities of one host. */
+/** The paths and variables of one host's wrapper scripts, which start the simulated utilities. */
 export type Wrappers = ReturnType<typeof writeWrappers>
 
 /**
@@ -81,8 +81,8 @@ export function unusableFolderError(dir: string, cause: unknown): SimulatorError
 }
 
 /**
- * A shell can't trap a signal that was ignored when it started, so a trap that doesn't run reveals
- * one.
+ * The part of a wrapper script that finds ignored signals. A shell can't trap a signal that was
+ * ignored when it started, so a trap that doesn't run reveals one.
  */
 const FIND_IGNORED_SIGNALS = `for signal in HUP INT TERM; do
   caught=; trap caught=1 $signal; kill -s $signal $$; trap - $signal
@@ -109,7 +109,10 @@ const PACKAGED_CONFIG = {
   },
 }
 
-/** The real program answers these at once, so the script does too, without starting Node. */
+/**
+ * Returns the part of the wrapper script that answers `--help` and `--version`. The real program
+ * answers these at once, so the script does too, without starting Node.
+ */
 function helpAndVersionScript(settings: SimulatedCliSettings): string {
   const cases = ['--version', '--help'].map(
     (option) => `${option}) printf %s ${quote(helpOrVersion([option], settings))}; exit ;;`,

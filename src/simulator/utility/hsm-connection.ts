@@ -35,7 +35,11 @@ export class HsmConnection {
     })
   }
 
-  /** Returns the connection, or the text of the error. */
+  /**
+   * Connects to an HSM and waits for its hello.
+   * @param hostAddress the address to connect from, or null for the system's choice
+   * @returns the connection, or the text of the error
+   */
   static open(
     { killed }: UtilityProcess,
     { hostname, port }: HsmAddress,
@@ -69,7 +73,7 @@ export class HsmConnection {
     })
   }
 
-  /** Returns null if the connection is lost. */
+  /** Sends a request and returns the reply, or null if the connection is lost. */
   async request<T>(request: HsmRequest): Promise<HsmReply<T> | null> {
     if (!this.isOpen) return null
     sendJsonLine(this.socket, request)
@@ -78,6 +82,7 @@ export class HsmConnection {
     })
   }
 
+  /** Drops the connection. A pending request then returns null. */
   close(): void {
     this.socket.destroy()
   }

@@ -14,7 +14,9 @@ export interface UtilityProcess {
   readonly stdin: ReadStream
   readonly stdout: Writable
   readonly stderr: Writable
-  /** Closes the connections of a utility that is killed while its process continues. */
+  /**
+   * A signal that closes the utility's connections, for a test that kills it in its own process.
+   */
   readonly killed?: AbortSignal
   exit(code: number): void
   /**
@@ -24,7 +26,7 @@ export interface UtilityProcess {
   openTerminal(): Tty
 }
 
-/** What the simulator writes for both utilities. */
+/** The settings that the simulator writes to a file, and both utilities read when they start. */
 export interface UtilitySettings extends Switches {
   /** The address to connect from. It's null unless the host has a name. */
   readonly hostAddress: string | null
@@ -36,7 +38,7 @@ export interface Tty {
   write(text: string): void
 }
 
-/** The wrapper script sets this variable to the signals that were ignored when it started. */
+/** The variable in which the wrapper script lists the signals that its parent had ignored. */
 export const IGNORED_SIGNALS_VARIABLE = 'LOCKSTEP_SIM_IGNORED_SIGNALS'
 
 /** Runs a utility with this process's arguments and streams. */
@@ -49,7 +51,7 @@ export function runAsProcess(
   return run(currentProcess, process.argv.slice(2))
 }
 
-/** Uses getters, so that a stream is opened only if the utility needs it. */
+/** The real process. It uses getters, so that a stream is opened only if the utility needs it. */
 const currentProcess: UtilityProcess = {
   env: process.env,
   get cwd() {
@@ -81,12 +83,12 @@ export function flushAndExit(proc: UtilityProcess, code: number): void {
   proc.stdout.write('', () => proc.exit(code))
 }
 
-/** Reads a path that was typed, relative to the utility's folder. */
+/** Reads a file, relative to the utility's working directory. */
 export function readUtilityFile({ cwd }: UtilityProcess, path: string): Buffer {
   return readFileSync(resolve(cwd, path))
 }
 
-/** Writes a private file, relative to the utility's folder. */
+/** Writes a file that only its owner can read, relative to the utility's working directory. */
 export function writeUtilityFile(
   { cwd }: UtilityProcess,
   path: string,

@@ -1,7 +1,7 @@
 import type { ReadStream } from 'node:tty'
 import { flushAndExit, type UtilityProcess } from './process.js'
 
-/** Assumed: AWS documents no exit code for Ctrl-C. */
+/** The exit code after Ctrl-C. It's assumed, since AWS documents none. */
 const INTERRUPTED = 130
 const CTRL_C = '\u0003'
 const CTRL_D = '\u0004'
@@ -46,11 +46,12 @@ export class UtilityTerminal {
     proc.stdout.on('error', () => proc.exit(1))
   }
 
+  /** Writes to standard output, after passing the text through `decorate`. */
   print(text: string): void {
     this.proc.stdout.write(this.decorate(text))
   }
 
-  /** Returns null at the end of the input. */
+  /** Prints a prompt and returns the next line, or null at the end of the input. */
   ask(prompt: string): Promise<string | null> {
     this.print(prompt)
     return this.#nextLine()
@@ -74,7 +75,7 @@ export class UtilityTerminal {
     return hasAnswered
   }
 
-  /** Like `ask`, but it draws the prompt and the line again instead of echoing a key. */
+  /** Reads a line like `ask`, but redraws the prompt and the line instead of echoing a key. */
   async askRepainting(prompt: string): Promise<string | null> {
     this.#repaintedPrompt = prompt
     // A line editor may also draw an empty line again, as after a resize.
@@ -88,7 +89,7 @@ export class UtilityTerminal {
     return `${CSI}?25l${CSI}1G${CSI}J${this.#repaintedPrompt}${this.#partialLine}${CSI}?25h`
   }
 
-  /** Like `ask`, but without echo. */
+  /** Reads a line like `ask`, but without echo. */
   async askHidden(
     prompt: string,
     print = (text: string): void => this.print(text),

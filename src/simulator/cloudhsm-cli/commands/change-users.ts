@@ -8,8 +8,8 @@ import { submitApproval } from '../runtime/token-files.js'
 import { APPROVAL, CLUSTER_ID, PASSWORD, ROLE, USERNAME, userOf, userResponse } from './options.js'
 
 /**
- * `user change-password` never asks for the old password. Assumed: `--deregister-*` changes
- * nothing.
+ * Changes a password on every HSM, without asking for the old one. Assumed: `--deregister-*`
+ * changes nothing.
  */
 export const userChangePasswordCommand: CliCommand = {
   name: 'user change-password',
@@ -75,7 +75,10 @@ export const userDeleteCommand: CliCommand = {
   },
 }
 
-/** Assumed: the program itself checks the length, before any HSM does. */
+/**
+ * Returns the value of `--password`, or asks for it twice. Assumed: the program itself checks the
+ * length, before any HSM does.
+ */
 async function readNewPassword(
   { prompts }: SimulatedCli,
   optionValue: string | undefined,
@@ -88,8 +91,9 @@ async function readNewPassword(
 }
 
 /**
- * @param alreadyDone counts as success if any HSM succeeded, so that repeating a command completes
- *   a partial one
+ * Throws unless every HSM has made a change.
+ * @param alreadyDone a status that counts as success if any HSM succeeded, so that repeating a
+ *   command completes a partial one
  */
 function checkChanged(
   { settings }: SimulatedCli,

@@ -9,7 +9,7 @@ import { describeKey } from './keys.js'
 import { CLUSTER_ID, listOption, requiredOption } from './options.js'
 
 /**
- * `key generate-symmetric aes` gives a new key to every HSM of one cluster.
+ * Generates an AES key, and stores it on every HSM of one cluster.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-generate-*`.
  */
 export const generateAesCommand: CliCommand = {
@@ -34,7 +34,7 @@ export const generateAesCommand: CliCommand = {
 }
 
 /**
- * `key generate-asymmetric-pair ec` gives both halves of a new pair to every HSM of one cluster.
+ * Generates an EC key pair, and stores both halves on every HSM of one cluster.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-generate-asymmetric-pair-ec`.
  */
 export const generateEcPairCommand: CliCommand = {

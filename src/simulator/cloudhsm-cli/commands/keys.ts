@@ -176,7 +176,7 @@ function shareCommand(op: 'share' | 'unshare', about: string, message: string): 
   }
 }
 
-/** Omits HSMs whose connection is lost. */
+/** Sends a read to every HSM, and returns the successful replies. Lost HSMs are omitted. */
 async function readFromHsms<T>(cluster: ClusterConnection, request: KeyRequest): Promise<T[]> {
   cluster.checkKeyAvailability()
   const replies = await cluster.send<T>(request)
@@ -260,7 +260,10 @@ function describeBriefly({ reference, attributes }: FoundKey): object {
   return { 'key-reference': reference, attributes: { label: attributes['label'] } }
 }
 
-/** @param names has each user once for each HSM that names it */
+/**
+ * Returns a key's owners or shared users, each with its coverage.
+ * @param names has each user once for each HSM that names it
+ */
 function describeUsers(names: readonly string[], hsmCount: number): object[] {
   return [...new Set(names)].map((username) => ({
     username,

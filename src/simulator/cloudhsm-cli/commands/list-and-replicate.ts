@@ -83,7 +83,7 @@ export const userReplicateCommand: CliCommand = {
 
 type UserLists = readonly (readonly ListedUser[])[]
 
-/** Omits HSMs whose connection is lost. */
+/** Fetches one list of users from each HSM, omitting those whose connection is lost. */
 async function fetchUsersByHsm(cluster: ClusterConnection): Promise<UserLists> {
   const replies = await cluster.send<{ users: readonly ListedUser[] }>({ op: 'list' })
   checkNotBusy(replies)
@@ -92,7 +92,7 @@ async function fetchUsersByHsm(cluster: ClusterConnection): Promise<UserLists> {
   return lists
 }
 
-/** The program shows one entry per user for the whole cluster. */
+/** Merges the HSMs' lists into one entry per user, as the program shows them. */
 function mergeUsers(lists: UserLists, settings: SimulatedCliSettings) {
   const byName = new Map<string, ListedUser[]>()
   for (const user of lists.flat()) {

@@ -23,30 +23,34 @@ export function listOption(name: string, about: string): CliOption {
   }
 }
 
-// Several commands share these options.
-
+/** The option that selects a cluster of the config. */
 export const CLUSTER_ID = optionalOption(
   'cluster-id',
   'Which of the clusters in the configuration file; the default of interactive mode where absent',
 )
+/** The option that names the user to log in or to act on. */
 export const USERNAME = requiredOption('username', 'Name of the user')
+/** The option with that user's role. */
 export const ROLE = requiredOption('role', 'Role of the user', Object.keys(ROLE_TYPES))
+/** The option that replaces the password prompt. */
 export const PASSWORD = optionalOption(
   'password',
   'Optional: plain text password; asked for where absent',
 )
+/** The option that names a signed quorum token's file. */
 export const APPROVAL = optionalOption('approval', 'File with a signed quorum token')
+/** The option that says where to write an unsigned token, for a quorum or for MFA. */
 export const TOKEN = requiredOption(
   'token',
   'Filepath where the unsigned token file will be written',
 )
 
-/** The values of `USERNAME` and `ROLE`, which the parser has checked. */
+/** Returns the values of `USERNAME` and `ROLE`, which the parser has checked. */
 export function userOf({ username = '', role }: OptionValues) {
   return { name: username, role: role as Role }
 }
 
-/** The response of a command about one user. */
+/** Returns the response of a command about one user. */
 export function userResponse({ username = '', role }: OptionValues) {
   return {
     username: username.toLowerCase(),

@@ -109,7 +109,10 @@ export const tokenDeleteCommand: CliCommand = {
   },
 }
 
-/** Source of the fields: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`. */
+/**
+ * Returns the listing of a crypto user's token for a key. Source of the fields: AWS CloudHSM User
+ * Guide, `cloudhsm_cli-qm-token-list`.
+ */
 function keyToken(user: string) {
   return {
     username: user.toLowerCase(),
@@ -119,6 +122,7 @@ function keyToken(user: string) {
   }
 }
 
+/** Returns the lowest number, in the form that the switch `cliTokenNumbers` selects. */
 function lowest({ settings }: SimulatedCli, values: readonly number[]) {
   const value = Math.min(...values)
   return settings.cliTokenNumbers === 'plain' ? value : { value }

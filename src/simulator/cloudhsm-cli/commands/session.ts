@@ -70,7 +70,10 @@ export const hsmInfoCommand: CliCommand = {
   },
 }
 
-/** The fields, the model of hsm1.medium and the FIPS states are AWS's. The rest is assumed. */
+/**
+ * Returns one entry of `cluster hsm-info`. The fields, the model of hsm1.medium and the FIPS states
+ * are AWS's. The rest is assumed.
+ */
 function describeHsm({ hsmType, mode }: HsmHello, card: string): object {
   const isHsm2 = hsmType === 'hsm2m.medium'
   return {

@@ -15,12 +15,12 @@ export const ROLE_TYPES = { admin: ['CO', 'PCO', 'PRECO'], 'crypto-user': ['CU']
 /** A value of `--role`. */
 export type Role = keyof typeof ROLE_TYPES
 
-/** What `login` or the variables of single command mode provide. */
+/** The credentials from `login`, or from the variables of single command mode. */
 export interface CliCredentials {
   readonly role: Role
   readonly username: string
   readonly password: string
-  /** For MFA: one for each HSM, in base64. */
+  /** The MFA signatures, one for each HSM, in base64. */
   readonly signatures?: readonly string[] | undefined
 }
 
@@ -40,7 +40,7 @@ export class ClusterConnection {
 
   /**
    * Connects to the configured HSMs, and then to those that they report.
-   * @throws {PlainOutput}
+   * @throws {PlainOutput} if it can't connect
    */
   static async open(
     proc: UtilityProcess,
@@ -60,15 +60,16 @@ export class ClusterConnection {
     return new ClusterConnection(hsms, settings, cluster.allowsOneHsm)
   }
 
+  /** The hello of each HSM that `cluster hsm-info` lists. */
   get hellos(): readonly HsmHello[] {
     const includesLost = this.settings.cliLostInHsmInfo === 'listed'
     return this.hsms.filter((hsm) => includesLost || !this.#lost.has(hsm)).map(({ hello }) => hello)
   }
 
   /**
-   * The key availability check. Source: AWS CloudHSM User Guide,
-   * `troubleshoot-key-availability-check`.
-   * @throws {CommandFailedError}
+   * Checks that at least two HSMs are connected, unless the config turns that check off.
+   * Source: AWS CloudHSM User Guide, `troubleshoot-key-availability-check`.
+   * @throws {CommandFailedError} if there are fewer
    */
   checkKeyAvailability(): void {
     if (this.hsms.length < 2 && !this.allowsOneHsm)
@@ -80,12 +81,13 @@ export class ClusterConnection {
     return Promise.all(this.hsms.map((hsm) => this.#sendTo<T>(hsm, request)))
   }
 
+  /** Sends a request to the first HSM only, and returns its reply. */
   async sendToFirst<T>(request: HsmRequest): Promise<HsmReply<T>> {
     const [hsm] = this.hsms
     return hsm ? this.#sendTo<T>(hsm, request) : refused(CONNECTION_LOST)
   }
 
-  /** Like `send`, but tries each type of the role until an HSM knows the user. */
+  /** Sends a request like `send`, but tries each user type of the role until the HSM knows one. */
   sendForRole(
     role: Role,
     request: (type: UserType, hsmIndex: number) => HsmRequest,
@@ -106,7 +108,7 @@ export class ClusterConnection {
 
   /**
    * Logs in to every HSM at once. Assumed: if one rejects the login, the others log out.
-   * @throws {CommandFailedError}
+   * @throws {CommandFailedError} if the login is refused, or a user is logged in already
    */
   async logIn({ password, role, username: name, signatures }: CliCredentials): Promise<void> {
     if (this.user) throw new CommandFailedError(ASSUMED_CLI_TEXTS.alreadyLoggedIn)
@@ -134,6 +136,7 @@ export class ClusterConnection {
     )
   }
 
+  /** Closes the connection to every HSM. */
   close(): void {
     for (const hsm of this.hsms) hsm.close()
   }

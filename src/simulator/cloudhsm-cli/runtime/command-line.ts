@@ -12,7 +12,7 @@ export interface CliOption {
   /** The placeholder in the help. An option without one takes no value. */
   readonly value?: string
   readonly required?: boolean
-  /** A list takes all words up to the next option. */
+  /** Whether it takes all words up to the next option. */
   readonly isList?: boolean
   readonly choices?: readonly string[]
   readonly about: string
@@ -20,14 +20,14 @@ export interface CliOption {
 
 /** What the parser and the help know of a command. */
 export interface CommandSyntax {
-  /** For example `user list`. */
+  /** The command's words, such as `user list`. */
   readonly name: string
   readonly about: string
   readonly options: readonly CliOption[]
   readonly feature?: CliFeature
 }
 
-/** The typed options by name. An option without a value has an empty string. */
+/** The options that were typed, by name. An option without a value has an empty string. */
 export type OptionValues = Readonly<Record<string, string>>
 
 /** The character between the words of a list, which no argument can contain. */
@@ -70,7 +70,7 @@ export function parseCommand<T extends CommandSyntax>(
   return { command, values: values as OptionValues }
 }
 
-/** What a word in the place of a subcommand prints, or null if it asks for neither. */
+/** Returns the help or version that a word in a subcommand's place asks for, or else null. */
 function helpOrVersion(
   word: string,
   { path, rest }: { readonly path: readonly string[]; readonly rest: readonly string[] },
@@ -111,7 +111,10 @@ function commandsBelow<T extends CommandSyntax>(
   return commands.filter((command) => path.every((word, index) => wordsOf(command)[index] === word))
 }
 
-/** A subcommand can follow its parent's options: `login --username … mfa-token-sign --token …`. */
+/**
+ * Removes a subcommand's word from `rest`, and returns that subcommand. A subcommand can follow its
+ * parent's options: `login --username … mfa-token-sign --token …`.
+ */
 function takeSubcommand<T extends CommandSyntax>(
   candidates: readonly T[],
   parent: T,
@@ -234,7 +237,7 @@ export function splitWords(line: string): readonly string[] {
   }
 }
 
-/** The words of an option with `isList`. */
+/** Returns the words of an option with `isList`. */
 export function splitListOption(value: string | undefined): readonly string[] {
   return value?.split(SEPARATOR) ?? []
 }

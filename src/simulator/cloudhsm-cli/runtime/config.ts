@@ -5,15 +5,15 @@ import type { UtilityProcess, UtilitySettings } from '../../utility/process.js'
 import { fatalError } from './errors.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS, UNCONFIGURED_HOSTNAME } from './texts.js'
 
-/** What the simulator writes for the wrapper script. */
+/** The settings file that the simulator writes, and the wrapper script passes to CloudHSM CLI. */
 export interface SimulatedCliSettings extends UtilitySettings {
-  /** Replaces `/opt/cloudhsm/etc/cloudhsm-cli.cfg`. */
+  /** The path of the config that replaces `/opt/cloudhsm/etc/cloudhsm-cli.cfg`. */
   readonly cliConfigPath: string
-  /** As they were when the utility started. */
+  /** All clusters of the fleet, as they were when the utility started. */
   readonly fleetClusters: readonly ConfiguredCluster[]
 }
 
-/** Overrides `cliConfigPath`. */
+/** The environment variable that overrides `cliConfigPath`. */
 export const CONFIG_VARIABLE = 'LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG'
 
 /** Reads the file that the wrapper script names. */
@@ -35,9 +35,9 @@ export function supports({ cliVersion }: SimulatedCliSettings, feature: CliFeatu
 
 /** A cluster of the client config. */
 export interface ConfiguredCluster {
-  /** Null if the config was created from an IP address. */
+  /** The cluster's ID, or null if the config was created from an IP address. */
   readonly clusterId: string | null
-  /** Only the enabled ones. */
+  /** The addresses of its enabled servers. */
   readonly servers: readonly HsmAddress[]
   /** The option `disable_key_availability_check`. */
   readonly allowsOneHsm: boolean
@@ -46,8 +46,9 @@ export interface ConfiguredCluster {
 }
 
 /**
- * The clusters of `--config`, or of the default config. Until that has an address, `--cluster-id`
- * finds any cluster of the fleet, so that a printed command works as on a host that is set up.
+ * Reads the clusters of `--config`, or of the default config. Until that has an address,
+ * `--cluster-id` finds any cluster of the fleet, so that a printed command works as on a host that
+ * is set up.
  */
 export function readConfiguredClusters(
   values: Readonly<Record<string, string | undefined>>,

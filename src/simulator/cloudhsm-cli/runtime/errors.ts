@@ -1,11 +1,13 @@
-/** The command ran and failed. The program prints the message as `data` in its JSON. */
+/**
+ * The error of a command that ran and failed. The program prints the message as `data` in its JSON.
+ */
 export class CommandFailedError extends Error {
   override readonly name = 'CommandFailedError'
 }
 
 /**
- * The program prints plain text instead of JSON. Assumed: it goes to standard error unless
- * `exitCode` is 0, and doesn't end interactive mode.
+ * Plain text that is thrown to be printed instead of JSON, such as the help or a usage error.
+ * Assumed: it goes to standard error unless `exitCode` is 0, and doesn't end interactive mode.
  */
 export class PlainOutput extends Error {
   override readonly name = 'PlainOutput'
@@ -19,7 +21,7 @@ export class PlainOutput extends Error {
   }
 }
 
-/** A failure before a command can run, such as an invalid config. */
+/** Returns the error for a failure before a command can run, such as an invalid config. */
 export function fatalError(message: string): PlainOutput {
   return new PlainOutput(`Error: "${message}"\n`, 1)
 }

@@ -1,4 +1,4 @@
-/** Printed once if the log file can't be written. Source: a user's report. */
+/** The message that is printed once if the log file can't be written. Source: a user's report. */
 const PANIC = `thread 'CloudHSM Worker' panicked at 'failed to create appender: Os { code: 13, kind: PermissionDenied, message: "Permission denied" }', /root/.cargo/registry/src/tracing-appender-0.2.2/src/rolling.rs:499:53
 note: run with \`RUST_BACKTRACE=1\` environment variable to display a backtrace
 Error writing to log file. Falling back to standard error.
@@ -11,7 +11,7 @@ const MESSAGES = [
   'DEBUG [793] ThreadId(2) [cloudhsm_cli::login] {"error_code": 0, "data": {"username": "admin", "role": "admin"}}',
 ] as const
 
-/** Of very short texts, such as the echo of a key, only every 16th gets log lines. */
+/** How rarely a very short text, such as the echo of a key, gets log lines: one in this many. */
 const SHORT_TEXT_INTERVAL = 16
 
 /** The program's log on a terminal. It can appear anywhere, even in the middle of other output. */

@@ -8,7 +8,7 @@ import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 /** A command of CloudHSM CLI. */
 export interface CliCommand extends CommandSyntax {
-  /** Returns the `data` of the JSON. */
+  /** Runs the command, and returns the `data` of the JSON. */
   readonly run: (program: SimulatedCli, values: OptionValues) => Promise<unknown>
 }
 
@@ -34,8 +34,9 @@ export class SimulatedCli {
   ) {}
 
   /**
-   * Connects at the first use. Without an ID, uses the default or the only cluster.
-   * @throws {PlainOutput}
+   * Returns the connection to a cluster, which is opened at its first use. Without an ID, it takes
+   * the default cluster or the only one.
+   * @throws {PlainOutput} if the cluster is ambiguous, unknown or unreachable
    */
   async connect(id = this.defaultClusterId): Promise<ClusterConnection> {
     if (id === undefined && this.clusters.length > 1) throw fatalError(CLI_TEXTS.severalClusters)
@@ -48,14 +49,17 @@ export class SimulatedCli {
     return connection
   }
 
-  /** For a command that needs no login. Assumed: it still uses `CLOUDHSM_PIN`. */
+  /** Connects for a command that needs no login. Assumed: it still uses `CLOUDHSM_PIN`. */
   async connectToRead(id: string | undefined): Promise<ClusterConnection> {
     const cluster = await this.connect(id)
     if (this.logins.source) await cluster.logIn(this.logins.source)
     return cluster
   }
 
-  /** @throws {CommandFailedError} if no user is logged in */
+  /**
+   * Connects for a command that needs a login. In single command mode, it also logs in.
+   * @throws {CommandFailedError} if no user is logged in
+   */
   async connectLoggedIn(
     id: string | undefined,
     side: keyof SimulatedCli['logins'] = 'source',
@@ -67,6 +71,7 @@ export class SimulatedCli {
     return cluster
   }
 
+  /** The prompt of interactive mode. It shows the logins if the config has several clusters. */
   get prompt(): string {
     const showsAll = this.settings.cliTwoLoginsPrompt === 'both'
     const logins = [...this.#connections]
@@ -79,6 +84,7 @@ export class SimulatedCli {
       : CLI_TEXTS.prompt
   }
 
+  /** Closes the connections to all clusters. */
   close(): void {
     for (const connection of this.#connections.values()) connection.close()
   }

@@ -26,10 +26,12 @@ export class Prompts {
     if (stream !== 'terminal' || proc.stdin.isTTY) this.#terminal = terminal
   }
 
+  /** Asks for a password, without echo. */
   async askPassword(prompt: string = CLI_TEXTS.enterPassword): Promise<string> {
     return required(await this.#input().askHidden(prompt, (text) => this.#print(text)))
   }
 
+  /** Asks for a password twice, and throws if the entries differ. */
   async askNewPassword(): Promise<string> {
     const password = await this.askPassword()
     if ((await this.askPassword(CLI_TEXTS.confirmPassword)) !== password)
@@ -37,6 +39,7 @@ export class Prompts {
     return password
   }
 
+  /** Asks for a path, with echo, and returns it trimmed. It may be empty. */
   async askPath(prompt: string): Promise<string> {
     return required(await this.#input().ask(prompt)).trim()
   }

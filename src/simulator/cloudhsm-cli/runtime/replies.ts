@@ -4,7 +4,7 @@ import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 // Turns the replies of a cluster's HSMs into the one result that the program prints.
 
-/** The connection broke or timed out. */
+/** The status for a connection that broke or timed out. */
 export const CONNECTION_LOST: HsmStatus = { code: -1, text: CLI_TEXTS.disconnected }
 
 const MESSAGES = new Map<number, string>([
@@ -39,7 +39,7 @@ export function successesIn<T>(replies: readonly HsmReply<T>[]): T[] {
   return replies.flatMap((reply) => (reply.ok ? [reply] : []))
 }
 
-/** The status, if every HSM refused with the same one. */
+/** Returns the status, if every HSM refused with the same one. */
 export function commonRefusal(replies: readonly HsmReply[]): HsmStatus | undefined {
   const [first] = refusalsIn(replies)
   return replies.every((reply) => !reply.ok && reply.status.code === first?.code)
@@ -47,14 +47,18 @@ export function commonRefusal(replies: readonly HsmReply[]): HsmStatus | undefin
     : undefined
 }
 
-/** Assumed: a read fails if any HSM is busy, with the text from AWS's page on throttling. */
+/**
+ * Throws if any HSM is busy. Assumed: that fails a read, with the text from AWS's page on
+ * throttling.
+ */
 export function checkNotBusy(replies: readonly HsmReply[]): void {
   if (refusalsIn(replies).some(({ code }) => code === STATUS.busy.code))
     throw new CommandFailedError(CLI_TEXTS.busy)
 }
 
 /**
- * @param formatPartial the message if the HSMs have no common reason
+ * Checks the replies to a request that every HSM must carry out.
+ * @param formatPartial returns the message if the HSMs have no common reason
  * @throws {CommandFailedError | PlainOutput} unless every HSM succeeded
  */
 export function checkAllSucceeded(

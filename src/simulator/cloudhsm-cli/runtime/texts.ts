@@ -4,7 +4,7 @@
  */
 export const CLI_TEXTS = {
   prompt: 'aws-cloudhsm > ',
-  /** Only if the config has several clusters. */
+  /** The prompt after a login, which is used only if the config has several clusters. */
   loggedInPrompt: (logins: string): string => `${logins} > `,
   enterPassword: 'Enter password:',
   confirmPassword: 'Confirm password:',
@@ -64,7 +64,7 @@ export const ASSUMED_CLI_TEXTS = {
   passwordColon: "Password must not contain ':'",
   full: 'No room for another user',
   limitedWrite: 'User management is not available while the cluster is in limited-write mode',
-  /** By analogy with the replicate commands. */
+  /** The error for a partial failure, worded by analogy with the replicate commands. */
   changeFailed: (command: string, failures: number, connections: number): string =>
     `${command} failed on ${failures} of ${connections} connections`,
   configMissing: (path: string): string => `Could not read configuration file at location ${path}`,
@@ -75,7 +75,7 @@ export const ASSUMED_CLI_TEXTS = {
   invalidFilter: (condition: string): string => `Invalid filter '${condition}'`,
   notANumber: (text: string): string => `'${text}' is not a number`,
   noSuchKey: 'No key matches the filter',
-  /** Its last three words have a source. */
+  /** The error for an ambiguous filter. Its last three words have a source. */
   severalKeys: (count: number): string =>
     `${count} keys match the filter. Refine selection criteria`,
   notSimulated: 'This command is not available in the simulator',

@@ -23,7 +23,7 @@ import {
   serverCommand,
 } from './session.js'
 
-/** The real text isn't known. */
+/** Lists the commands, or shows the syntax of one. The real text isn't known. */
 const helpCommand: CmuCommand = {
   name: 'help',
   syntax: '[command]',
@@ -73,7 +73,7 @@ const NOT_SIMULATED = [
 
 const COMMANDS: readonly CmuCommand[] = [...SIMULATED, ...NOT_SIMULATED.map((name) => ({ name }))]
 
-/** The command with this name, or all that start with it. */
+/** Returns the command with this name or, if there is none, all whose names start with it. */
 export function findCommands(word: string): readonly CmuCommand[] {
   const exact = COMMANDS.filter(({ name }) => name === word)
   return exact.length > 0 ? exact : COMMANDS.filter(({ name }) => name.startsWith(word))

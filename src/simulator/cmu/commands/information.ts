@@ -27,7 +27,7 @@ export const listUsersCommand: CmuCommand = {
   },
 }
 
-/** Shows the HSM ID under `Partition`. */
+/** Shows a server's address, state and login. Its HSM ID is under `Partition`. */
 export const infoCommand: CmuCommand = {
   name: 'info',
   mode: 'global',
@@ -65,7 +65,7 @@ export const getHsmInfoCommand: CmuCommand = {
   },
 }
 
-/** The serial number and the temperature are made up. */
+/** Returns one server's part of `getHSMInfo`. The serial number and the temperature are made up. */
 function formatHsmInfo({ id, hsmId }: CmuServer): string {
   return `\t\t*** Server ${id} HSM Info ***
 

@@ -4,7 +4,7 @@ import { type CmuCommand, syntaxOf } from '../runtime/program.js'
 import type { CmuServer } from '../runtime/servers.js'
 import { ASSUMED_CMU_TEXTS } from '../runtime/texts.js'
 
-/** The name of service 2 is assumed. */
+/** The names of the quorum services, by number. The name of service 2 is assumed. */
 const SERVICE_NAMES: Readonly<Record<string, string>> = {
   2: 'CLONING',
   3: 'USER_MGMT',
@@ -95,7 +95,7 @@ export const listTokensCommand: CmuCommand = {
   },
 }
 
-/** Only flag 4 is simulated. It deletes all tokens of the logged-in admin. */
+/** Deletes all tokens of the logged-in admin. That is flag 4, and no other flag is simulated. */
 export const delTokenCommand: CmuCommand = {
   name: 'delToken',
   syntax: '<service> <user> <flag>',

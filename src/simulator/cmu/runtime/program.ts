@@ -10,11 +10,14 @@ export interface CmuCommand {
   readonly name: string
   /** Its arguments, as the usage line shows them. */
   readonly syntax?: string
-  /** Minimum and maximum; none by default. */
+  /** The minimum and maximum number of arguments. By default, it takes none. */
   readonly argumentCount?: readonly [number, number]
   /** The only mode that has the command, which is assumed. By default, both have it. */
   readonly mode?: 'global' | 'server'
-  /** Undefined if the command isn't simulated. Its name still makes abbreviations ambiguous. */
+  /**
+   * Runs the command. One that isn't simulated lacks this, but its name still makes abbreviations
+   * ambiguous.
+   */
   readonly run?: (program: SimulatedCmu, args: readonly string[]) => Promise<void> | void
 }
 
@@ -36,18 +39,22 @@ export class SimulatedCmu {
     return this.selectedServer ? [this.selectedServer] : this.servers
   }
 
+  /** Returns the server with the ID that was typed, if there is one. */
   findServer(id: string): CmuServer | undefined {
     return /^\d+$/.test(id) ? this.servers[Number(id)] : undefined
   }
 
+  /** Prints a text without adding a line break. */
   print(text: string): void {
     this.terminal.print(text)
   }
 
+  /** Prints an error message, which the switch `errorTexts` may replace. */
   printError(text: string): void {
     this.print(errorText(this.settings, text))
   }
 
+  /** Prints a command's success line, which names the server only in global mode. */
   printSuccess(command: string, server: CmuServer): void {
     this.print(
       this.selectedServer
@@ -56,6 +63,7 @@ export class SimulatedCmu {
     )
   }
 
+  /** Prints why a command failed and, with `namesServer`, on which server. */
   printFailure(
     command: string,
     server: CmuServer,
@@ -67,6 +75,7 @@ export class SimulatedCmu {
     )
   }
 
+  /** Prints the success or failure that a server's reply reports. */
   printResult(
     command: string,
     server: CmuServer,

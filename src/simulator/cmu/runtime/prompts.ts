@@ -3,10 +3,13 @@ import type { SimulatedCmu } from './program.js'
 import type { CmuServer } from './servers.js'
 import { ASSUMED_CMU_TEXTS, CMU_TEXTS, formatCaution } from './texts.js'
 
-/** Instead of a password, this argument makes CMU prompt for one. */
+/** The argument that takes the place of a password, and makes CMU prompt for one. */
 export const HIDDEN_PASSWORD = '-hpswd'
 
-/** Asks again after anything but y and n, so input that was typed ahead can become the answer. */
+/**
+ * Prints the caution, and returns whether the answer is y. It asks again after anything but y and
+ * n, so input that was typed ahead can become the answer.
+ */
 export async function confirmAfterCaution(program: SimulatedCmu): Promise<boolean> {
   program.print(formatCaution(program.settings))
   for (;;) {
@@ -18,7 +21,7 @@ export async function confirmAfterCaution(program: SimulatedCmu): Promise<boolea
 
 /**
  * Shows a menu until one of its letters is typed.
- * @returns null if the input ends
+ * @returns that letter, or null if the input ends
  */
 export async function chooseFromMenu(
   { terminal }: SimulatedCmu,
@@ -32,8 +35,8 @@ export async function chooseFromMenu(
 }
 
 /**
- * Returns the argument, or asks twice for `-hpswd`. It's null if the entries differ or the input
- * ends.
+ * Returns the new password, which is the argument or, with `-hpswd`, is asked for twice. Returns
+ * null if the two entries differ or the input ends.
  */
 export async function readNewPassword(
   program: SimulatedCmu,
@@ -47,7 +50,10 @@ export async function readNewPassword(
   return null
 }
 
-/** Source: AWS CloudHSM User Guide, `reference-2fa`. */
+/**
+ * The file of `-2fa`, with a digest and a signature for each HSM.
+ * Source: AWS CloudHSM User Guide, `reference-2fa`.
+ */
 interface MfaFile {
   readonly Data?: readonly { readonly Digest: string; readonly Signature: string }[]
 }

@@ -6,7 +6,7 @@ import { type HsmAddress, HsmConnection } from '../../utility/hsm-connection.js'
 import type { UtilityProcess, UtilitySettings } from '../../utility/process.js'
 import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from './texts.js'
 
-/** Assumed: the code that `syncUser` prints for a lost connection. */
+/** The code that `syncUser` is assumed to print for a lost connection. */
 const LOST_CODE = 0xff
 
 interface ServerConfig extends HsmAddress {
@@ -17,11 +17,14 @@ interface ServerConfig extends HsmAddress {
 /** An enabled entry of the config, and its connection. */
 export class CmuServer {
   connection: HsmConnection | null = null
-  /** Assumed: without end-to-end encryption, only `listUsers` works. */
+  /**
+   * Whether it's in limited commands mode. Assumed: without end-to-end encryption, only `listUsers`
+   * works.
+   */
   isLimited = false
-  /** As `name(type)`. */
+  /** The user that is logged in, as `name(type)`. */
   loggedInUser: string | null = null
-  /** As result lines show it: `0(10.0.2.9)`. */
+  /** Its ID and label, as result lines show it: `0(10.0.2.9)`. */
   readonly name: string
 
   constructor(
@@ -31,15 +34,17 @@ export class CmuServer {
     this.name = `${id}(${config.label})`
   }
 
+  /** The ID that the HSM gave, or an empty text if it was never connected. */
   get hsmId(): string {
     return this.connection?.hello.hsmId ?? ''
   }
 
+  /** Tells whether `owner_cert_path` names no file, provided that the switch has it checked. */
   isOwnerCertificateMissing({ ownerCertificateChecked }: UtilitySettings): boolean {
     return ownerCertificateChecked && !existsSync(this.config.ownerCertificate)
   }
 
-  /** A lost connection becomes a refusal. */
+  /** Sends a request and returns the reply. A lost connection becomes a refusal. */
   async send<T = object>(request: HsmRequest): Promise<HsmReply<T>> {
     if (this.connection && this.isLimited && !['list', 'e2e'].includes(request.op))
       return refused(STATUS.limited)
@@ -78,7 +83,7 @@ function parseEntry(entry: Record<string, unknown> | null, index: number): Serve
 }
 
 /**
- * Connects in the order of the config.
+ * Prints the banner, and connects to the servers in the order of the config.
  * @returns false if a failure ends the utility
  */
 export async function connectServers(
@@ -117,7 +122,10 @@ export async function connectServers(
   return true
 }
 
-/** CMU can't connect to an hsm2m.medium on any port. */
+/**
+ * Opens a connection, or returns the text of the error. CMU can't connect to an hsm2m.medium on any
+ * port.
+ */
 async function connect(
   proc: UtilityProcess,
   address: HsmAddress,

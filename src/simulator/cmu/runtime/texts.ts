@@ -22,7 +22,10 @@ export const CMU_TEXTS = {
   enterNewPassword: 'Enter new password: ',
   reenterNewPassword: 'Re-enter new password: ',
   enterFilename: 'Enter filename: ',
-  /** Source: AWS CloudHSM User Guide, `create-2fa`. */
+  /**
+   * The instructions for signing the file of `-2fa`.
+   * Source: AWS CloudHSM User Guide, `create-2fa`.
+   */
   authenticationData: (path: string): string => `Authentication data written to: "${path}"
 Generate Base64-encoded signatures for SHA256 digests in the authentication datafile.
 To generate the signatures, use the RSA private key, which is the second factor of
