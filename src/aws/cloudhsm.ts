@@ -6,11 +6,11 @@ import type {
   Hsm as AwsHsm,
 } from '@aws-sdk/client-cloudhsm-v2'
 import { distinctBy, getOrCreate } from '../core/collections.js'
-import { tryOrNull } from '../core/errors/errors.js'
 import { type EniIp, isClusterId, isHsmId, type RegionName } from '../core/ids.js'
 import { type Cluster, type Hsm, normalizeAddress } from '../core/model/cluster.js'
 import { sha256Hex } from '../core/sha256.js'
 import { sanitizeUntrusted } from '../core/text/printable.js'
+import { tryOrNull } from '../core/try-or-null.js'
 import { accountOf } from './arn.js'
 import { type Aws, type AwsScope, sanitizeAwsName } from './aws.js'
 import { awsError, timeoutSignal } from './errors.js'

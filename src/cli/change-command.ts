@@ -1,6 +1,7 @@
-import { hasCode, LockstepError, tryOrNull } from '../core/errors/errors.js'
+import { hasCode, LockstepError } from '../core/errors/errors.js'
 import { rerunStep } from '../core/io/io.js'
 import { formatCluster } from '../core/model/cluster.js'
+import { tryOrNull } from '../core/try-or-null.js'
 import type { FailoverRequest } from '../dr/failover/family-failover.js'
 import type { StartPlan } from '../dr/failover/start-plan.js'
 import type { IncidentRecord } from '../dr/record/record-schema.js'

@@ -1,12 +1,9 @@
 import type { RegionName } from '../core/ids.js'
 import type { FamilyContext } from '../family/context/family.js'
-import { type Notice, notify } from '../family/notify/notify.js'
-import type { Block } from './render/blocks.js'
+import { notify } from '../family/notify/notify.js'
 import { drawLines } from './render/lines.js'
 import type { TerminalIo } from './terminal/terminal-io.js'
-
-/** A `Notice` whose lines haven't been drawn yet. */
-export type NoticeView = Omit<Notice, 'lines'> & { readonly lines: readonly Block[] }
+import type { NoticeView } from './views/command-result.js'
 
 /**
  * Sends a command's notifications in the background. The command passes its results to `send`. When

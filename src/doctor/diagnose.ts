@@ -9,7 +9,6 @@ import {
   hasCode,
   LockstepError,
   throwIfInterrupted,
-  tryOrNull,
   withoutErrors,
 } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
@@ -21,6 +20,7 @@ import { formatUser, summarizeUsers } from '../core/model/hsm-user.js'
 import { Skip } from '../core/model/skip.js'
 import { UTILITIES, type UtilityName } from '../core/model/utility.js'
 import { pluralize } from '../core/text/format.js'
+import { tryOrNull } from '../core/try-or-null.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { INIT_EXAMPLE } from '../family/settings/settings-file.js'

@@ -3,13 +3,14 @@ import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { isMap, parseDocument, stringify } from 'yaml'
 import { LockstepCommand } from '../core/errors/command.js'
-import { LockstepError, Message, throwIfInterrupted, tryOrNull } from '../core/errors/errors.js'
+import { LockstepError, Message, throwIfInterrupted } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import { rerunStep } from '../core/io/io.js'
 import { type Cluster, flagsForClones, formatCluster } from '../core/model/cluster.js'
 import { formatUser, isReserved, parseUserRef } from '../core/model/hsm-user.js'
 import { readText, writeFileAtomically } from '../core/os/files.js'
 import { formatList } from '../core/text/format.js'
+import { tryOrNull } from '../core/try-or-null.js'
 import {
   type ChosenClusters,
   chooseClusters,

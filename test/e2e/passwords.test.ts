@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { tryOrNull } from '../../src/core/errors/errors.js'
+import { tryOrNull } from '../../src/core/try-or-null.js'
 import { descendantsOf } from './descendants.js'
 import { secretFinder } from './secret-search.js'
 import { FILE_STATE, PASSWORDS, ROTATE, Site } from './site.js'

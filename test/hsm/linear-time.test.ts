@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm'
 import { expect, test } from '@jest/globals'
-import { tryOrNull } from '../../src/core/errors/errors.js'
 import { plainText } from '../../src/core/text/printable.js'
+import { tryOrNull } from '../../src/core/try-or-null.js'
 import { findCliPrompt } from '../../src/hsm/cloudhsm-cli/commands.js'
 import { parseAnswer } from '../../src/hsm/cloudhsm-cli/json-answer.js'
 import { withoutLog } from '../../src/hsm/cloudhsm-cli/log.js'

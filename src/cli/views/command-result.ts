@@ -1,6 +1,7 @@
 // The last screen of a change, for one family or for several, and each family's notification.
 
 import type { Step } from '../../core/errors/step.js'
+import type { Notice } from '../../family/notify/notify.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import {
   byOutcome,
@@ -9,7 +10,6 @@ import {
   OUTCOMES,
 } from '../../family/results/command-result.js'
 import { LeaseLostError } from '../../family/state/stored-state.js'
-import type { NoticeView } from '../outbox.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, type Marked, paragraphs, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
@@ -17,6 +17,9 @@ import { paint } from '../render/style.js'
 import { errorProblem, renderError, reportOf } from './errors.js'
 import { listProblems } from './findings.js'
 import { lastStep, renderSteps } from './step.js'
+
+/** A `Notice` whose lines haven't been drawn yet. */
+export type NoticeView = Omit<Notice, 'lines'> & { readonly lines: readonly Block[] }
 
 /** The parts of the last screen that differ between commands. */
 export interface ResultView<Result extends CommandResult> {

@@ -2,7 +2,8 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { clusterFlags, searchRegionFlag } from '../../cli/clusters-command.js'
 import { verboseFlag } from '../../cli/flags.js'
 import { clustersJson, renderClusters } from '../../cli/views/clusters.js'
-import { catchExpected, EXIT, LockstepError, tryOrNull } from '../../core/errors/errors.js'
+import { catchExpected, EXIT, LockstepError } from '../../core/errors/errors.js'
+import { tryOrNull } from '../../core/try-or-null.js'
 import { searchProfiles } from '../../discovery/discover.js'
 
 export default class ClustersList extends BaseCommand {

@@ -262,15 +262,3 @@ export async function settleAll<T>(work: readonly Promise<T>[]): Promise<T[]> {
 export function throwIfInterrupted(signal: AbortSignal): void {
   if (signal.aborted) throw new LockstepError('INTERRUPTED', 'interrupted by a signal')
 }
-
-/**
- * Returns the result of `call`, or null if it throws. Use it if the error doesn't matter, or must
- * not be shown.
- */
-export function tryOrNull<T>(call: () => T): T | null {
-  try {
-    return call()
-  } catch {
-    return null
-  }
-}

@@ -4,7 +4,8 @@ import { link, lstat, open, readFile, rename, unlink } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { getSystemErrorMap } from 'node:util'
-import { LockstepError, tryOrNull } from '../errors/errors.js'
+import { LockstepError } from '../errors/errors.js'
+import { tryOrNull } from '../try-or-null.js'
 
 /**
  * Matches the header of an age-encrypted file, such as a `file:` state, or the age identity

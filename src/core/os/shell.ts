@@ -4,9 +4,9 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync } from 'node
 import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
-import { tryOrNull } from '../errors/errors.js'
 import { packagePath } from '../package-path.js'
 import { Secret } from '../text/secret.js'
+import { tryOrNull } from '../try-or-null.js'
 import { errnoOf } from './files.js'
 
 /**

@@ -1,4 +1,4 @@
-import { tryOrNull } from '../errors/errors.js'
+import { tryOrNull } from '../try-or-null.js'
 
 /**
  * A limit on nesting, because JSON that is thousands of levels deep overflows the stack of any code

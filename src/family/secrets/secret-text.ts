@@ -2,7 +2,7 @@
 
 import { type JSONPath, visit } from 'jsonc-parser'
 import { groupBy } from '../../core/collections.js'
-import { LockstepError, tryOrNull } from '../../core/errors/errors.js'
+import { LockstepError } from '../../core/errors/errors.js'
 import { type HsmUserRef, sameName } from '../../core/model/hsm-user.js'
 import {
   CREDENTIAL_KEYS,
@@ -13,6 +13,7 @@ import {
 import { parseJson } from '../../core/text/json.js'
 import { encodingsOf, inUri, rememberPassword } from '../../core/text/redactor.js'
 import { Secret } from '../../core/text/secret.js'
+import { tryOrNull } from '../../core/try-or-null.js'
 
 /** A secret has a credential, so it's probably in use, and no advice may lead to emptying it. */
 export class SecretInUse extends LockstepError {}

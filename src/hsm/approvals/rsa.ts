@@ -8,9 +8,10 @@ import {
   privateEncrypt,
   publicDecrypt,
 } from 'node:crypto'
-import { LockstepError, tryOrNull } from '../../core/errors/errors.js'
+import { LockstepError } from '../../core/errors/errors.js'
 import type { Io } from '../../core/io/io.js'
 import { readText } from '../../core/os/files.js'
+import { tryOrNull } from '../../core/try-or-null.js'
 import type { Signer } from './signers.js'
 
 /** The length of an RSA-2048 signature. */

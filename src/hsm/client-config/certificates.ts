@@ -1,11 +1,12 @@
 import { X509Certificate } from 'node:crypto'
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { LockstepError, tryOrNull } from '../../core/errors/errors.js'
+import { LockstepError } from '../../core/errors/errors.js'
 import { isoTime } from '../../core/io/clock.js'
 import type { Cluster } from '../../core/model/cluster.js'
 import { fileError } from '../../core/os/files.js'
 import { formatDay } from '../../core/text/format.js'
+import { tryOrNull } from '../../core/try-or-null.js'
 
 /** The default CA file of both utilities. Source: AWS CloudHSM User Guide, `activate-cluster`. */
 export const DEFAULT_CA_FILE = '/opt/cloudhsm/etc/customerCA.crt'

@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import nodePty from '@lydell/node-pty'
-import { LockstepError, tryOrNull } from '../../core/errors/errors.js'
+import { LockstepError } from '../../core/errors/errors.js'
 import { BASH, terminalDescriptors } from '../../core/os/shell.js'
+import { tryOrNull } from '../../core/try-or-null.js'
 
 /** A pseudo-terminal with one program running in it. Output arrives in pieces of any size. */
 export interface Terminal {
