@@ -4,7 +4,7 @@ import { openAws } from '../aws/open-aws.js'
 import type { CommandName, FlagValues } from '../core/errors/command.js'
 import { commandsAsText, LockstepCommand } from '../core/errors/command.js'
 import { EXIT, exitCodeOf, hasCode } from '../core/errors/errors.js'
-import { mapGlobalFlags, variableOf } from '../core/errors/global-flags.js'
+import { mapGlobalFlags, envVariableOf } from '../core/errors/global-flags.js'
 import type { RegionName } from '../core/ids.js'
 import type { Io } from '../core/io/io.js'
 import { Skip } from '../core/model/skip.js'
@@ -21,7 +21,7 @@ import { Transcript } from '../hsm/api/transcript.js'
 import { Outbox } from './outbox.js'
 import {
   type Format,
-  formatOfFile,
+  formatFromExtension,
   type LogFile,
   openLogFile,
   requireNoRecord,
@@ -29,9 +29,9 @@ import {
 } from './output-files.js'
 import type { Block } from './render/blocks.js'
 import { problem } from './render/blocks.js'
-import { formatFor } from './render/lines.js'
+import { formatForStream } from './render/lines.js'
 import { TerminalIo } from './terminal/terminal-io.js'
-import { renderError, reportOf, usageError } from './views/errors.js'
+import { renderError, toErrorReport, usageError } from './views/errors.js'
 
 /** One Ctrl-C can arrive twice: from the terminal, and from a wrapper such as `timeout` or `npx`. */
 const SAME_CTRL_C_MS = 1000
@@ -91,7 +91,7 @@ export abstract class BaseCommand extends Command {
   /** Where the command acts, and with which role. */
   protected scopes: readonly Pick<AwsScope, 'region' | 'roleArn'>[] = []
   /** What the operator reads after Ctrl-C, once a change has begun. */
-  protected readonly ctrlCTexts: Record<'canceling' | 'canceled' | 'exited', Block[]> = {
+  protected readonly cancelMessages: Record<'canceling' | 'canceled' | 'exited', Block[]> = {
     canceling: ['Canceling. lockstep first tries to start any applications that it has stopped.'],
     // The run may have taken over from another run, so it can't claim that nothing has changed.
     canceled: [
@@ -129,7 +129,7 @@ export abstract class BaseCommand extends Command {
     })
     this.#flags = parsed.flags as SharedFlags
     this.#tokens = parsed.raw
-    this.io.repeated = mapGlobalFlags((name) => onlyValue(parsed.flags[name]))
+    this.io.globalFlags = mapGlobalFlags((name) => onlyValue(parsed.flags[name]))
     this.skip = Skip.combine(this.#flags.skip)
     this.io.verbose = this.#flags.verbose === true
     this.io.isJob = this.#flags.due === true
@@ -142,7 +142,7 @@ export abstract class BaseCommand extends Command {
 
   /** Reads lockstep.yaml, or the file of `--file`. Later calls return the same result. */
   protected readSettings(): Promise<SettingsFile> {
-    this.#settingsFile ??= readSettingsFile(this.io.repeated.file)
+    this.#settingsFile ??= readSettingsFile(this.io.globalFlags.file)
     return this.#settingsFile
   }
 
@@ -183,10 +183,10 @@ export abstract class BaseCommand extends Command {
     const settings = (await this.readSettings()).family(name)
     const { transcript, aws } = this
     // In a hook, the flags default to those of the hook's run.
-    const repeated = mapGlobalFlags(
-      (name) => this.io.repeated[name] ?? process.env[variableOf(name)],
+    const globalFlags = mapGlobalFlags(
+      (name) => this.io.globalFlags[name] ?? process.env[envVariableOf(name)],
     )
-    const shared = { ...repeated, transcript, services: { aws } }
+    const shared = { ...globalFlags, transcript, services: { aws } }
     return openFamily(settings, io, { ...shared, ...options })
   }
 
@@ -233,13 +233,13 @@ export abstract class BaseCommand extends Command {
 
   #warnOfRoleName(): Block[] {
     const regions = new Set(this.scopes.flatMap(({ region, roleArn }) => (roleArn ? [] : region)))
-    if (!this.io.repeated['role-name'] || regions.size === 0) return []
+    if (!this.io.globalFlags['role-name'] || regions.size === 0) return []
     const text = `--role-name has no effect in ${formatList([...regions])}. Without a role-arn, lockstep uses your own credentials.`
     return [problem('warning', text)]
   }
 
   /** Shows the last screen of a change, and sets the exit code by the worst of its endings. */
-  protected async showEnd(
+  protected async showResults(
     endings: readonly ResultSummary[],
     screen: readonly Block[],
   ): Promise<void> {
@@ -261,7 +261,7 @@ export abstract class BaseCommand extends Command {
    * isn't 0, so that a script doesn't assume that the work is done.
    */
   protected cancel(): void {
-    if (this.io.hasBegun) this.io.note(...this.ctrlCTexts.canceled)
+    if (this.io.hasBegun) this.io.note(...this.cancelMessages.canceled)
     else this.io.note(`Canceled. ${this.unchangedText}`)
     process.exitCode = EXIT.nothingChanged
   }
@@ -270,11 +270,11 @@ export abstract class BaseCommand extends Command {
   protected print(...lines: Block[]): void {
     if (this.jsonEnabled()) return
     if (lines.length > 0 && process.stdout.isTTY) this.io.endParagraph()
-    this.io.write(process.stdout, formatFor(process.stdout, lines, this.io.repeated))
+    this.io.write(process.stdout, formatForStream(process.stdout, lines, this.io.globalFlags))
   }
 
   override logJson(document: object): void {
-    process.stdout.write(formatJson(document, commandsAsText(this.io.repeated)))
+    process.stdout.write(formatJson(document, commandsAsText(this.io.globalFlags)))
   }
 
   /**
@@ -293,7 +293,7 @@ export abstract class BaseCommand extends Command {
     await this.io.endProgress()
     process.exitCode = exitCodeOf(error)
     if (this.jsonEnabled() || this.#flags.format === 'json')
-      this.logJson({ error: reportOf(error) })
+      this.logJson({ error: toErrorReport(error) })
     // `INTERRUPTED` is only thrown before any password has changed. After that, a signal pauses the
     // change, and the command returns a result.
     else if (hasCode(error, 'INTERRUPTED')) this.cancel()
@@ -318,14 +318,14 @@ export abstract class BaseCommand extends Command {
 
   async #openFiles({ events, transcript, out }: SharedFlags): Promise<void> {
     if (out !== undefined && this.formats.length > 0) {
-      this.format ??= formatOfFile(out, this.formats)
+      this.format ??= formatFromExtension(out, this.formats)
       await requireOutputPath(out)
       await requireNoRecord(out)
     }
     if (events !== undefined) {
       this.#eventsFile = await openLogFile(events, this.io)
       this.io.on('event', (event) => {
-        const replacer = commandsAsText(this.io.repeated)
+        const replacer = commandsAsText(this.io.globalFlags)
         this.#eventsFile?.append(`${JSON.stringify({ at: new Date(), ...event }, replacer)}\n`)
       })
     }
@@ -349,7 +349,7 @@ export abstract class BaseCommand extends Command {
   readonly #onSignal = async (signal: NodeJS.Signals): Promise<void> => {
     const { hasBegun } = this.io
     if (hasBegun && !this.#stop.signal.aborted) {
-      const { canceling } = this.ctrlCTexts
+      const { canceling } = this.cancelMessages
       // The terminal has just printed "^C", without a line break.
       if (signal === 'SIGINT')
         this.io.note('', ...canceling, 'To exit now without that, press Ctrl-C again.')
@@ -362,7 +362,7 @@ export abstract class BaseCommand extends Command {
     void this.io.endProgress()
     process.exitCode = hasBegun ? EXIT.paused : EXIT.nothingChanged
     this.#writeTranscript()
-    if (hasBegun) this.io.note('', ...this.ctrlCTexts.exited)
+    if (hasBegun) this.io.note('', ...this.cancelMessages.exited)
     await this.io.endProgress()
     process.exit()
   }

@@ -17,7 +17,7 @@ import type { RecordedCommand, Recorder } from './recorder.js'
 import { hasTerminal } from './terminal/prompts.js'
 import { changeView } from './views/change-result.js'
 import type { ResultView } from './views/command-result.js'
-import { failureNotice, noticeOf, renderResults } from './views/command-result.js'
+import { failureNotice, resultNotice, renderResults } from './views/command-result.js'
 import { renderPlans } from './views/plan.js'
 import { planHeadline, questionAbout, startAction } from './views/plan-wording.js'
 
@@ -58,7 +58,7 @@ export abstract class ChangeCommand extends BaseCommand {
   }
 
   /** Opens every family with `--all`, and otherwise the named family, or the only one. */
-  protected async openChosen(
+  protected async openSelectedFamilies(
     name: string | undefined,
     flags: Partial<ChangeFlags>,
   ): Promise<Families> {
@@ -86,7 +86,7 @@ export abstract class ChangeCommand extends BaseCommand {
     name: string | undefined,
     flags: ChangeFlags,
   ): Promise<{ families: Families; request: Pick<FailoverRequest, keyof ChangeRequest> }> {
-    const families = await this.openChosen(name, flags)
+    const families = await this.openSelectedFamilies(name, flags)
     if (!flags['dry-run'])
       await families.readEach(async (family, skip) => this.outbox.addFamily(family, skip.regions))
     const request = {
@@ -113,7 +113,7 @@ export abstract class ChangeCommand extends BaseCommand {
   ): Promise<IncidentRecord | undefined> {
     // The record comes first, so that nothing is printed after the next step.
     const record = await this.#recorder?.finish(endings)
-    await this.showEnd(endings, renderResults(endings, view))
+    await this.showResults(endings, renderResults(endings, view))
     for (const ending of endings) this.notify(ending, view)
     return record
   }
@@ -123,7 +123,7 @@ export abstract class ChangeCommand extends BaseCommand {
     ending: Result | FailedResult,
     view: ResultView<Result>,
   ): void {
-    if (!this.#notified.has(ending.family)) this.outbox.send(noticeOf(ending, view), ending.family)
+    if (!this.#notified.has(ending.family)) this.outbox.send(resultNotice(ending, view), ending.family)
     this.#notified.add(ending.family)
   }
 

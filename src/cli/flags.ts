@@ -173,7 +173,7 @@ export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof change
 export const allFlag = Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' })
 
 /** For commands that take all families anyway. People type it there too, as they do for a change. */
-export const needlessAllFlag = Flags.boolean({ hidden: true })
+export const ignoredAllFlag = Flags.boolean({ hidden: true })
 
 export const exceptFlag = Flags.string({
   summary: "Don't copy the keys with this label or reference",
@@ -183,7 +183,7 @@ export const exceptFlag = Flags.string({
 })
 
 /** The flags that `dr failover` and `dr failback` share. */
-export const drillFlags = {
+export const drFlags = {
   all: allFlag,
   reason: reasonFlag,
   out: Flags.string({

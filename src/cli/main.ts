@@ -6,8 +6,8 @@ import { commandsAsText } from '../core/errors/command.js'
 import { EXIT, exitCodeOf, LockstepError } from '../core/errors/errors.js'
 import { NO_GLOBAL_FLAGS } from '../core/errors/global-flags.js'
 import { formatJson } from '../core/text/printable.js'
-import { formatFor } from './render/lines.js'
-import { renderError, reportOf, unknownCommand } from './views/errors.js'
+import { formatForStream } from './render/lines.js'
+import { renderError, toErrorReport, unknownCommandError } from './views/errors.js'
 
 /**
  * Runs the CLI and then exits the process. Without the explicit exit, a connection that never
@@ -30,7 +30,7 @@ export async function main(argv: string[]): Promise<never> {
     // message is replaced, because it quotes what was typed, which may be a password.
     reportError(
       thrown instanceof Errors.CLIError
-        ? unknownCommand(words, config, await readFamilyNames())
+        ? unknownCommandError(words, config, await readFamilyNames())
         : thrown,
       argv,
     )
@@ -55,8 +55,8 @@ async function readFamilyNames(): Promise<readonly string[]> {
 function reportError(error: unknown, argv: readonly string[]): void {
   process.exitCode = exitCodeOf(error)
   if (argv.includes('--json'))
-    process.stdout.write(formatJson({ error: reportOf(error) }, commandsAsText(NO_GLOBAL_FLAGS)))
-  else process.stderr.write(formatFor(process.stderr, renderError(error), NO_GLOBAL_FLAGS))
+    process.stdout.write(formatJson({ error: toErrorReport(error) }, commandsAsText(NO_GLOBAL_FLAGS)))
+  else process.stderr.write(formatForStream(process.stderr, renderError(error), NO_GLOBAL_FLAGS))
 }
 
 function loadConfig(): Promise<Config> {

@@ -37,7 +37,7 @@ export class Outbox {
   /** Starts to notify the receivers of the named family, or of all registered families. */
   send(notice: NoticeView | null, name?: string): void {
     if (notice === null) return
-    const lines = drawLines(notice.lines, this.io.repeated)
+    const lines = drawLines(notice.lines, this.io.globalFlags)
     for (const { family, excluded } of this.#runs) {
       if (name !== undefined && name !== family.settings.name) continue
       const sender = { command: this.command, excluded, isWatched: this.io.isWatched }

@@ -64,7 +64,7 @@ export async function openLogFile(path: string, io: Io): Promise<LogFile> {
  * Returns the format that the extension of `--out` asks for.
  * @throws {LockstepError} `USAGE` if it's none of these
  */
-export function formatOfFile(path: string, formats: readonly Format[]): Format {
+export function formatFromExtension(path: string, formats: readonly Format[]): Format {
   const format = formats.find((one) => EXTENSIONS[one] === extname(path).toLowerCase())
   if (format !== undefined) return format
   const extensions = formats.map((one) => EXTENSIONS[one])
@@ -95,7 +95,7 @@ export async function requireOutputPath(path: string): Promise<void> {
  */
 export async function requireNoRecord(path: string): Promise<void> {
   const text = await readText(path).catch(() => '')
-  if (recordIn(text) === null) return
+  if (extractRecordJson(text) === null) return
   const remedy = 'In --out, name another file.'
   throw new LockstepError('FILE_UNUSABLE', `${path} is the record of a drill`, remedy)
 }
@@ -104,7 +104,7 @@ export async function requireNoRecord(path: string): Promise<void> {
  * Returns the JSON of the record in a page or a JSON file, even if it's damaged or of a newer format.
  * Returns null for any other text.
  */
-export function recordIn(text: string): object | null {
+export function extractRecordJson(text: string): object | null {
   const [, embedded] = text.split(RECORD_ELEMENT.start)
   const json = Object(parseJson(text) ?? parseJson(embedded?.split(RECORD_ELEMENT.end)[0] ?? ''))
   // No other output of lockstep has a `format`.

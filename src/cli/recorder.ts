@@ -22,10 +22,10 @@ import { readFamily } from '../family/regions/read-family.js'
 import type { CommandResult } from '../family/results/command-result.js'
 import { FailedResult, unchangedResult } from '../family/results/command-result.js'
 import type { ChangeFlags } from './flags.js'
-import { formatOfFile, recordIn, requireOutputPath } from './output-files.js'
+import { formatFromExtension, extractRecordJson, requireOutputPath } from './output-files.js'
 import { Progress } from './terminal/progress.js'
 import type { TerminalIo } from './terminal/terminal-io.js'
-import { renderDrillPage } from './views/drill-page.js'
+import { renderIncidentPage } from './views/incident-page.js'
 import { renderError } from './views/errors.js'
 
 /** What the record says about the command that is running. */
@@ -63,7 +63,7 @@ export class Recorder {
   static async open(io: TerminalIo, command: RecordedCommand): Promise<Recorder> {
     const { out } = command.flags
     if (out === undefined) return new Recorder(io, command, [])
-    formatOfFile(out, FORMATS)
+    formatFromExtension(out, FORMATS)
     await requireOutputPath(out)
     return new Recorder(io, command, await readRuns(out))
   }
@@ -183,7 +183,7 @@ export class Recorder {
       ({ outcome, host, startedAt }) =>
         outcome !== 'unfinished' || host !== facts.host || startedAt !== facts.startedAt,
     )
-    return recordRun(earlier, facts, callers, endings, this.io.repeated)
+    return recordRun(earlier, facts, callers, endings, this.io.globalFlags)
   }
 
   /** Writes in the background, and only once for all entries that come during a write. */
@@ -235,8 +235,8 @@ async function nextFileName(path: string, families: readonly string[]): Promise<
 }
 
 function writeRecord(path: string, record: IncidentRecord): Promise<void> {
-  const isPage = formatOfFile(path, FORMATS) === 'html'
-  return writeFileAtomically(path, isPage ? renderDrillPage(record) : formatJson(record))
+  const isPage = formatFromExtension(path, FORMATS) === 'html'
+  return writeFileAtomically(path, isPage ? renderIncidentPage(record) : formatJson(record))
 }
 
 /**
@@ -247,7 +247,7 @@ function writeRecord(path: string, record: IncidentRecord): Promise<void> {
 async function readRuns(path: string): Promise<RunRecord[]> {
   const text = existsSync(path) ? await readText(path) : ''
   if (text === '') return []
-  const json = recordIn(text)
+  const json = extractRecordJson(text)
   const parsed = json === null ? "exists, and isn't the record of an outage" : parseRecord(json)
   if (typeof parsed !== 'string') return runsOf(parsed)
   throw new LockstepError('FILE_UNUSABLE', `${path} ${parsed}`, 'In --out, name another file.')

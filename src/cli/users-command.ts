@@ -59,7 +59,7 @@ interface ChangeViews {
 
 /** The base class of the `users` commands. */
 export abstract class UsersCommand extends ClustersCommand {
-  protected override readonly ctrlCTexts = {
+  protected override readonly cancelMessages = {
     canceling: ['Canceling. If a write was sent, lockstep first waits for its answer.'],
     canceled: ['Canceled. Nothing has changed.'],
     exited: ['Exited, so only some HSMs may have the password. To finish, run your command again.'],
@@ -104,7 +104,7 @@ export abstract class UsersCommand extends ClustersCommand {
       error !== null && errorProblem(error, error.remedy),
       renderSteps(next),
     )
-    await this.showEnd([result], screen)
+    await this.showResults([result], screen)
     if (changed && family?.settings.notify) {
       const caller = await findCallerBehindRole(this.aws, family.scopeOf(clusters[0].region))
       const lines = [`Run by ${caller}`, ...screen]

@@ -2,7 +2,7 @@ import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
 import { Headline } from '../cli/render/blocks.js'
 import { hasTerminal } from '../cli/terminal/prompts.js'
-import { renderRequest } from '../cli/views/signing-request.js'
+import { renderSigningRequest } from '../cli/views/signing-request.js'
 import { LockstepError } from '../core/errors/errors.js'
 import { approveRequests } from '../hsm/approvals/approve.js'
 import type { SigningRequest } from '../hsm/approvals/request-files.js'
@@ -31,7 +31,7 @@ export default class Approve extends BaseCommand {
   }
 
   #confirm(request: SigningRequest): Promise<boolean> {
-    this.io.note(...renderRequest(request))
+    this.io.note(...renderSigningRequest(request))
     return this.io.askYesNo('Sign it?')
   }
 }

@@ -3,7 +3,7 @@ import { checkFamilies } from '../check/check-family.js'
 import { BaseCommand } from '../cli/base-command.js'
 import {
   familiesArg,
-  needlessAllFlag,
+  ignoredAllFlag,
   outFlag,
   retryFlag,
   settingsFlags,
@@ -11,7 +11,7 @@ import {
   transcriptFlag,
   verboseFlag,
 } from '../cli/flags.js'
-import { formatFor } from '../cli/render/lines.js'
+import { formatForStream } from '../cli/render/lines.js'
 import { type CheckReport, renderCheck } from '../cli/views/check.js'
 import { renderEmf, renderPrometheus } from '../cli/views/check-metrics.js'
 import { renderCheckPage } from '../cli/views/check-page.js'
@@ -52,7 +52,7 @@ export default class Check extends BaseCommand {
     })(),
     out: outFlag,
     skip: skipFlag,
-    all: needlessAllFlag,
+    all: ignoredAllFlag,
     ...settingsFlags,
     verbose: verboseFlag,
     transcript: transcriptFlag,
@@ -64,7 +64,7 @@ export default class Check extends BaseCommand {
     const { args, flags } = await this.parse(Check)
     const chosen = await this.openFamilies(args.family)
     // The check's role can change nothing, so the steps don't repeat it.
-    this.io.repeated = { ...this.io.repeated, 'role-name': undefined }
+    this.io.globalFlags = { ...this.io.globalFlags, 'role-name': undefined }
     const families = await checkFamilies(chosen, {
       retry: flags.retry,
       keys: flags.keys,
@@ -75,11 +75,11 @@ export default class Check extends BaseCommand {
     const chosenFormat = FORMATS.find((one) => one === this.format)
     const format = chosenFormat ?? (this.jsonEnabled() ? 'json' : 'table')
     const table = renderCheck(report, flags.verbose)
-    const { repeated } = this.io
+    const { globalFlags } = this.io
     const documents = {
-      table: () => formatFor({}, [`Checked ${formatMinute(report.checkedAt)}`, ...table], repeated),
-      json: () => formatJson(report, commandsAsText(repeated)),
-      html: () => renderCheckPage(report, repeated),
+      table: () => formatForStream({}, [`Checked ${formatMinute(report.checkedAt)}`, ...table], globalFlags),
+      json: () => formatJson(report, commandsAsText(globalFlags)),
+      html: () => renderCheckPage(report, globalFlags),
       prometheus: () => renderPrometheus(report),
       emf: () => renderEmf(report),
     }

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../cli/base-command.js'
 import {
   familiesArg,
-  needlessAllFlag,
+  ignoredAllFlag,
   settingsFlags,
   transcriptFlag,
   verboseFlag,
@@ -18,7 +18,7 @@ export default class Doctor extends BaseCommand {
   static override examples = ['lockstep doctor', 'lockstep doctor payments']
   static override args = { family: familiesArg }
   static override flags = {
-    all: needlessAllFlag,
+    all: ignoredAllFlag,
     ...settingsFlags,
     verbose: verboseFlag,
     transcript: transcriptFlag,

@@ -78,7 +78,7 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
       },
       { name, users, state, secret, alternate, file },
       async (settings) => {
-        const options = { ...io.repeated, profile: undefined, services: { aws } }
+        const options = { ...io.globalFlags, profile: undefined, services: { aws } }
         const family = openFamily(settings, io, options)
         await requireOwnStates(family)
         await requireKnownUsers(family)

@@ -47,7 +47,7 @@ export default class Selftest extends BaseCommand {
     profile: settingsFlags.profile,
   }
 
-  protected override readonly ctrlCTexts = {
+  protected override readonly cancelMessages = {
     canceling: ['Canceling. lockstep first deletes what it has created.'],
     canceled: ['Canceled.'],
     exited: ['Exited. Delete any users, keys and secrets with the names that the plan shows.'],

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../cli/base-command.js'
-import { familiesArg, needlessAllFlag, settingsFlags, skipFlag, verboseFlag } from '../cli/flags.js'
+import { familiesArg, ignoredAllFlag, settingsFlags, skipFlag, verboseFlag } from '../cli/flags.js'
 import { renderError } from '../cli/views/errors.js'
 import { renderStatus } from '../cli/views/status.js'
 import { EXIT, exitCodeOf } from '../core/errors/errors.js'
@@ -13,7 +13,7 @@ export default class ShowStatus extends BaseCommand {
   static override args = { family: familiesArg }
   static override flags = {
     skip: skipFlag,
-    all: needlessAllFlag,
+    all: ignoredAllFlag,
     ...settingsFlags,
     verbose: verboseFlag,
   }

@@ -28,7 +28,7 @@ const TEMPLATE = packagePath('templates/runbook.md')
 
 /** Which families a runbook is for. */
 export interface RunbookOptions {
-  readonly repeated: GlobalFlags
+  readonly globalFlags: GlobalFlags
   /** Whether they are all those of the file, so that its commands can use `--all`. */
   readonly isAll: boolean
 }
@@ -49,7 +49,7 @@ export async function buildRunbook(
   const families = await settleAll(opened.map(collectFamilyFacts))
   const [first] = opened as [FamilyContext]
   const names = families.map(({ family }) => family)
-  const flags = ['', ...formatFlags(options.repeated)].join(' ')
+  const flags = ['', ...formatFlags(options.globalFlags)].join(' ')
   const [loss, ...otherLosses] = regionsByImportance(opened).map((region) =>
     describeLoss(region, families, options.isAll),
   )

@@ -7,7 +7,7 @@ import { LockstepError, Message, throwIfInterrupted } from '../core/errors/error
 import type { Step } from '../core/errors/step.js'
 import { rerunStep } from '../core/io/io.js'
 import { type Cluster, flagsForClones, formatCluster } from '../core/model/cluster.js'
-import { formatUser, isReserved, parseUserRef } from '../core/model/hsm-user.js'
+import { formatUser, isReservedUser, parseUserRef } from '../core/model/hsm-user.js'
 import { readText, writeFileAtomically } from '../core/os/files.js'
 import { formatList } from '../core/text/format.js'
 import { tryOrNull } from '../core/try-or-null.js'
@@ -171,7 +171,7 @@ function requireWholeSearch(
 
 function parseNewUser(text: string): string {
   const user = parseUserRef(text)
-  if (user !== null && !isReserved(user)) return formatUser(user)
+  if (user !== null && !isReservedUser(user)) return formatUser(user)
   throw new LockstepError(
     'USAGE',
     "--user must name an HSM user that AWS doesn't manage",

@@ -12,8 +12,8 @@ import { type HsmUserRef, sameName, userName } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
 import { resolvePath } from '../core/os/files.js'
 import { runShell } from '../core/os/shell.js'
-import { formatList, linesOf } from '../core/text/format.js'
-import { plainText } from '../core/text/printable.js'
+import { formatList, nonBlankLines } from '../core/text/format.js'
+import { stripControlCodes } from '../core/text/printable.js'
 import { encodingsOf, Redactor } from '../core/text/redactor.js'
 import { Secret } from '../core/text/secret.js'
 import type { FamilyContext } from '../family/context/family.js'
@@ -146,7 +146,7 @@ export async function deliverPassword(
 function quoteErrorOutput(output: Buffer, password: Secret): Quotation[] {
   const redactor = new Redactor()
   for (const form of encodingsOf(password.reveal())) redactor.add(form)
-  const lines = linesOf(redactor.redact(plainText(output.toString())))
+  const lines = nonBlankLines(redactor.redact(stripControlCodes(output.toString())))
   return lines.slice(-SHOWN_LINES).map((line) => new Quotation(line))
 }
 

@@ -8,7 +8,7 @@ import {
 } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import type { Io } from '../core/io/io.js'
-import { inactiveError, inactiveHsms } from '../core/model/active.js'
+import { inactiveHsmError, inactiveHsms } from '../core/model/active.js'
 import type { Cluster } from '../core/model/cluster.js'
 import { findUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import { type Credential, generatePassword } from '../core/model/password.js'
@@ -189,7 +189,7 @@ export class HsmTestbed implements Testbed {
     }
     // An HSM that is joining or degraded keeps its copy, and a command without an answer may arrive later.
     for (const cluster of this.clusters)
-      doubts.push(...inactiveHsms(cluster, Skip.NOTHING).map((hsm) => inactiveError(cluster, hsm)))
+      doubts.push(...inactiveHsms(cluster, Skip.NOTHING).map((hsm) => inactiveHsmError(cluster, hsm)))
     if (cause?.code === 'HSM_UNREACHABLE') doubts.push(cause)
 
     const [doubt] = doubts

@@ -4,7 +4,7 @@ import type { RegionName } from '../core/ids.js'
 import {
   findUser,
   type HsmUserRef,
-  isReserved,
+  isReservedUser,
   sameName,
   sameUser,
 } from '../core/model/hsm-user.js'
@@ -86,7 +86,7 @@ export class ActingAdmins {
 
   /** @throws {LockstepError} `USER_NOT_ROTATABLE` for AWS's own users, and for the acting admin */
   requireOrdinaryUser(user: HsmUserRef, listings: readonly UserListing[]): void {
-    if (isReserved(user)) throw new LockstepError('USER_NOT_ROTATABLE', `AWS manages ${user.name}`)
+    if (isReservedUser(user)) throw new LockstepError('USER_NOT_ROTATABLE', `AWS manages ${user.name}`)
     if (!listings.some(({ target }) => sameName(this.clusterOf(target).admin.name, user.name)))
       return
     throw new LockstepError(

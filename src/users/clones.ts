@@ -10,7 +10,7 @@ import {
 } from '../core/errors/errors.js'
 import type { ClusterId } from '../core/ids.js'
 import type { Io } from '../core/io/io.js'
-import { inactiveError, inactiveHsms } from '../core/model/active.js'
+import { inactiveHsmError, inactiveHsms } from '../core/model/active.js'
 import { type Cluster, formatClusterRef } from '../core/model/cluster.js'
 import { Skip } from '../core/model/skip.js'
 import type { Secret } from '../core/text/secret.js'
@@ -145,7 +145,7 @@ export async function listEachTarget(
 ): Promise<{ listings: UserListing[]; errors: LockstepError[] }> {
   const { client, io, targets, clusters, skip } = clones
   const inactive = clusters.flatMap((cluster) =>
-    inactiveHsms(cluster, skip).map((hsm) => inactiveError(cluster, hsm)),
+    inactiveHsms(cluster, skip).map((hsm) => inactiveHsmError(cluster, hsm)),
   )
   const results = await forEachTarget(clones, targets, async (target) => ({
     target,

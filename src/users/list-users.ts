@@ -2,7 +2,7 @@
 
 import type { LockstepError } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
-import { formatUser, type HsmUser, isReserved } from '../core/model/hsm-user.js'
+import { formatUser, type HsmUser, isReservedUser } from '../core/model/hsm-user.js'
 import { type HsmLocation, locationOf } from '../hsm/api/target.js'
 import { serverIdOf } from '../hsm/client-config/host-config.js'
 import { canLogIn, isLocked, rowsByUser } from '../hsm/users/listed-users.js'
@@ -38,7 +38,7 @@ export async function listUsers(clones: ClonesContext): Promise<UserReport> {
     .filter((rows) => rows.length < listings.length || !areAlike(rows) || rows.some(isLocked))
     .map(([first]) => first)
   const unusable = differing.filter(
-    (user) => !isReserved(user) && !listings.every((listing) => canLogIn(listing, user)),
+    (user) => !isReservedUser(user) && !listings.every((listing) => canLogIn(listing, user)),
   )
   const steps = []
   for (const user of unusable)

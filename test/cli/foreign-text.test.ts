@@ -12,7 +12,7 @@ import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/g
 import type { Aws } from '../../src/aws/aws.js'
 import { awsError } from '../../src/aws/errors.js'
 import { AwsSecret } from '../../src/aws/secret.js'
-import { formatFor } from '../../src/cli/render/lines.js'
+import { formatForStream } from '../../src/cli/render/lines.js'
 import { renderError } from '../../src/cli/views/errors.js'
 import { ExternalCommand } from '../../src/core/errors/command.js'
 import { LockstepError, Message } from '../../src/core/errors/errors.js'
@@ -134,7 +134,7 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
     const error = awsError(new Error(hostile.replaceAll('\n', ' '.repeat(70))), 'Put', {
       region: US,
     })
-    const screen = formatFor({ isTTY: true, columns: 40 }, renderError(error), NO_GLOBAL_FLAGS)
+    const screen = formatForStream({ isTTY: true, columns: 40 }, renderError(error), NO_GLOBAL_FLAGS)
     expectHarmless(screen)
     for (const line of screen.split('\n').slice(1, -2)) expect(line).toMatch(/^ {2}\| /)
   })

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { Config } from '@oclif/core'
-import { unknownCommand } from '../../src/cli/views/errors.js'
+import { unknownCommandError } from '../../src/cli/views/errors.js'
 import { commandsIn, expectScreen } from '../assertions/screens.js'
 import { lockstep } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
@@ -38,7 +38,7 @@ test.each([
   ['dr payments', 'dr --help'],
   ['TEST-secret', '--help'],
 ])('"%s" leads to "%s", and shows no password', (typed, meant) => {
-  const { message, remedy } = unknownCommand(typed.split(' '), config, ['payments'])
+  const { message, remedy } = unknownCommandError(typed.split(' '), config, ['payments'])
   expect(commandsIn(remedy)).toEqual([`lockstep ${meant}`])
   expect(message).not.toContain('TEST-')
 })

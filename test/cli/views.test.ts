@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, jest, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import type { Block } from '../../src/cli/render/blocks.js'
 import { paragraphs, Table } from '../../src/cli/render/blocks.js'
-import { formatFor } from '../../src/cli/render/lines.js'
+import { formatForStream } from '../../src/cli/render/lines.js'
 import { canRedraw, joinText, paint, timeText } from '../../src/cli/render/style.js'
 import { Progress } from '../../src/cli/terminal/progress.js'
 import { changeView, stepsToStart } from '../../src/cli/views/change-result.js'
@@ -168,11 +168,11 @@ describe('text', () => {
   test("only lockstep's own colors reach a terminal, and none with NO_COLOR", () => {
     const line = joinText([paint('ok', 'a'), '\x1b[32mb\x1b[39m'])
     process.env['FORCE_COLOR'] = '1'
-    expect(formatFor(TERMINAL, [line], NO_GLOBAL_FLAGS)).toBe(
+    expect(formatForStream(TERMINAL, [line], NO_GLOBAL_FLAGS)).toBe(
       '\x1b[32ma\x1b[39m \\x1b[32mb\\x1b[39m\n',
     )
     process.env['NO_COLOR'] = '1'
-    expect(formatFor(TERMINAL, [line], NO_GLOBAL_FLAGS)).toBe('a \\x1b[32mb\\x1b[39m\n')
+    expect(formatForStream(TERMINAL, [line], NO_GLOBAL_FLAGS)).toBe('a \\x1b[32mb\\x1b[39m\n')
   })
 
   test('a long command is broken so that a shell still gets the same words', () => {
@@ -264,7 +264,7 @@ function screenOfRun(world: World, result: ChangeResult): string {
   progress.plan = lastPlan(world)
   const steps = world.events.flatMap((event) => {
     progress.apply(event)
-    return progress.lastingLines(event)
+    return progress.permanentLines(event)
   })
   return onTerminal(
     paragraphs(renderPlan(lastPlan(world)), steps, renderResults([result], changeView())),
@@ -273,7 +273,7 @@ function screenOfRun(world: World, result: ChangeResult): string {
 }
 
 function onTerminal(blocks: readonly Block[], columns: number): string {
-  return formatFor({ isTTY: true, columns }, blocks, NO_GLOBAL_FLAGS)
+  return formatForStream({ isTTY: true, columns }, blocks, NO_GLOBAL_FLAGS)
 }
 
 function screenOf(status: StatusWithStep): string {

@@ -1,4 +1,4 @@
-// A step's command is data, and gets the run's repeated flags when it's printed.
+// A step's command is data, and gets the run's global flags when it's printed.
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import {
@@ -24,22 +24,22 @@ test.each(COMMANDS)('%s accepts each flag that a step may give it', (name, flags
   expect(flagsOf(name)).toEqual(expect.arrayContaining([...flags]))
 })
 
-test.each(COMMANDS)('%s is printed with each repeated flag that it accepts', (name) => {
-  const repeated = mapGlobalFlags(() => 'x')
-  const printed = formatCommand(new LockstepCommand(name as CommandName), repeated)
+test.each(COMMANDS)('%s is printed with each global flag that it accepts', (name) => {
+  const globalFlags = mapGlobalFlags(() => 'x')
+  const printed = formatCommand(new LockstepCommand(name as CommandName), globalFlags)
   const accepted = Object.keys(GLOBAL_FLAGS).filter((flag) => flagsOf(name).includes(flag))
   expect(printed).toBe(['lockstep', name, ...accepted.map((flag) => `--${flag} x`)].join(' '))
 })
 
-test("a command's own flag replaces the repeated one, and every value is quoted", () => {
+test("a command's own flag replaces the global one, and every value is quoted", () => {
   const command = new LockstepCommand('users list', { profile: ['a', 'b c'] }, ['$(x)'])
-  const repeated = mapGlobalFlags((name) => (name === 'profile' ? 'other' : undefined))
-  expect(formatCommand(command, repeated)).toBe(
+  const globalFlags = mapGlobalFlags((name) => (name === 'profile' ? 'other' : undefined))
+  expect(formatCommand(command, globalFlags)).toBe(
     "lockstep users list '$(x)' --profile a --profile 'b c'",
   )
 })
 
-test('no sentence has a whole command, which would lack the repeated flags', () => {
+test('no sentence has a whole command, which would lack the global flags', () => {
   const names = COMMANDS.map(([name]) => name).join('|')
   const inSentence = new RegExp(`^(?!\\s*(//|/?\\*)).*\\blockstep (${names})\\b`, 'm')
   const files = readdirSync(projectPath('src'), { recursive: true, encoding: 'utf8' })
@@ -65,7 +65,7 @@ function _mistakes(findings: Findings, family: FamilyContext): void {
   family.command('clusters list')
   // @ts-expect-error No step answers a plan's question.
   repair.withFlags({ yes: true })
-  // @ts-expect-error As text, lockstep's command would lack the repeated flags.
+  // @ts-expect-error As text, lockstep's command would lack the global flags.
   ExternalCommand.of(`lockstep check ${findings.all.length}`)
 }
 

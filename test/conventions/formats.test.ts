@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from '@jest/globals'
 import * as z from 'zod'
-import { recordIn } from '../../src/cli/output-files.js'
-import { renderDrillPage } from '../../src/cli/views/drill-page.js'
+import { extractRecordJson } from '../../src/cli/output-files.js'
+import { renderIncidentPage } from '../../src/cli/views/incident-page.js'
 import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import { sha256Hex } from '../../src/core/sha256.js'
 import { Secret } from '../../src/core/text/secret.js'
@@ -100,7 +100,7 @@ describe('a record', () => {
     FIXTURES.filter((file) => file.startsWith('record-')),
   )('like %s can be added to', (file) => {
     const record = readRecord(fixture(file))
-    const page = renderDrillPage(withAnotherRun(record))
+    const page = renderIncidentPage(withAnotherRun(record))
     expect(readRecord(page).earlier).toHaveLength(record.earlier.length + 1)
   })
 
@@ -114,11 +114,11 @@ describe('a record', () => {
     )
     const accepted = results.filter((result) => typeof result !== 'string')
     expect(accepted.length).toBeLessThan(results.length / 2)
-    for (const record of accepted) readRecord(renderDrillPage(withAnotherRun(record)))
+    for (const record of accepted) readRecord(renderIncidentPage(withAnotherRun(record)))
   })
 
   test('of a newer format is recognized, and not added to', () => {
-    expect(parseRecord(recordIn('{"format":2}') ?? {})).toContain('newer lockstep')
+    expect(parseRecord(extractRecordJson('{"format":2}') ?? {})).toContain('newer lockstep')
   })
 })
 
@@ -133,7 +133,7 @@ function fixture(file: string): string {
 }
 
 function readRecord(text: string): IncidentRecord {
-  const record = parseRecord(recordIn(text) ?? {})
+  const record = parseRecord(extractRecordJson(text) ?? {})
   if (typeof record === 'string') throw new Error(`the file ${record}`)
   return record
 }

@@ -7,7 +7,7 @@ import { parseUserRef } from '../../src/core/model/hsm-user.js'
 import {
   generatePassword,
   isValidHsmPassword,
-  requireNewPassword,
+  requireValidNewPassword,
 } from '../../src/core/model/password.js'
 import { errnoOf, readText, writeFileAtomically } from '../../src/core/os/files.js'
 import { runShell, terminalDescriptors } from '../../src/core/os/shell.js'
@@ -44,7 +44,7 @@ describe('passwords', () => {
     ['7 characters', 'TEST-on'],
   ])('a password with %s can be an old one, but not a new one', async (_, text) => {
     expect(isValidHsmPassword(new Secret(text))).toBe(true)
-    const error = await errorOf(() => requireNewPassword(new Secret(text), 'it'))
+    const error = await errorOf(() => requireValidNewPassword(new Secret(text), 'it'))
     expect(error.code).toBe('PASSWORD_UNUSABLE')
   })
 

@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm'
 import { expect, test } from '@jest/globals'
 import { Facts } from '../../src/cli/render/blocks.js'
-import { formatFor } from '../../src/cli/render/lines.js'
+import { formatForStream } from '../../src/cli/render/lines.js'
 import { LockstepError, Message, Quotation } from '../../src/core/errors/errors.js'
 import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import { sanitizeUntrusted } from '../../src/core/text/printable.js'
@@ -49,7 +49,7 @@ test.each([
   const screen = inTime(() => {
     const { headline, details } = new Message(text, new Quotation(text))
     const lines = [headline, ...details, new Facts(['by', sanitizeUntrusted(text)])]
-    return formatFor({ isTTY: true, columns: 80 }, lines, NO_GLOBAL_FLAGS)
+    return formatForStream({ isTTY: true, columns: 80 }, lines, NO_GLOBAL_FLAGS)
   })
   expect(screen.length).toBeLessThan(5000)
 })

@@ -2,17 +2,17 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { expect, jest, test } from '@jest/globals'
-import { isProcessGone, ownProcessIdentity } from '../../src/core/os/process-identity.js'
+import { isProcessGone, readProcessIdentity } from '../../src/core/os/process-identity.js'
 import { projectPath } from '../harness/project.js'
 
-const [SCOPE = '', PID, START_TIME] = ownProcessIdentity()?.split(' ') ?? []
+const [SCOPE = '', PID, START_TIME] = readProcessIdentity()?.split(' ') ?? []
 /** Linux has no PID above 2 to the power of 22. */
 const UNUSED_PID = 5_000_000
 
 test('a process is gone once it is killed, even as a zombie, but not while it is suspended', async () => {
   const script = `
-    const { ownProcessIdentity } = await import(process.argv[1])
-    process.stdout.write(ownProcessIdentity())
+    const { readProcessIdentity } = await import(process.argv[1])
+    process.stdout.write(readProcessIdentity())
     process.stdin.resume()`
   const module = projectPath('dist/src/core/os/process-identity.js')
   const child = spawn(process.execPath, [

@@ -1,10 +1,10 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { recordIn } from '../../src/cli/output-files.js'
+import { extractRecordJson } from '../../src/cli/output-files.js'
 import type { Block } from '../../src/cli/render/blocks.js'
 import { renderResults } from '../../src/cli/views/command-result.js'
-import { renderDrillPage } from '../../src/cli/views/drill-page.js'
+import { renderIncidentPage } from '../../src/cli/views/incident-page.js'
 import { failbackView, failoverView } from '../../src/cli/views/failover.js'
 import { renderRunbookPage } from '../../src/cli/views/runbook-page.js'
 import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
@@ -92,7 +92,7 @@ function screenOfFailback(result: FailbackResult): Block[] {
 }
 
 function runbookOf(family: FamilyContext): Promise<string> {
-  return buildRunbook([family], { isAll: false, repeated: NO_GLOBAL_FLAGS })
+  return buildRunbook([family], { isAll: false, globalFlags: NO_GLOBAL_FLAGS })
 }
 
 function works({ regions }: FailoverResult): (boolean | null)[] {
@@ -422,8 +422,8 @@ test("a drill's record has the time until a cold Region worked, and the backup t
   const { drill } = back
   expect(first.drill.families[0]?.regions[0]?.secondsUntilWorking).toBeLessThan(10)
   expect(second.drill.families[0]?.regions[1]?.secondsUntilWorking).toBeGreaterThan(600)
-  const page = renderDrillPage(drill)
-  expect(parseRecord(recordIn(page) ?? {})).toEqual(drill)
+  const page = renderIncidentPage(drill)
+  expect(parseRecord(extractRecordJson(page) ?? {})).toEqual(drill)
   expectScreen(
     'drill.html',
     /<main>.*(?=<script)/s.exec(page)?.[0].replace(VERSION, 'VERSION') ?? '',

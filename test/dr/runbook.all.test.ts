@@ -10,7 +10,7 @@ testWith(
   "the runbook's edit of a secret changes only the HSM's password and PIN",
   async () => {
     const runbook = await new World().run((family) =>
-      buildRunbook([family], { isAll: false, repeated: NO_GLOBAL_FLAGS }),
+      buildRunbook([family], { isAll: false, globalFlags: NO_GLOBAL_FLAGS }),
     )
     const [, filter = ''] = /PASSWORD jq -c '(.*?)'/s.exec(runbook) ?? []
     function secretWith(password: string): string {

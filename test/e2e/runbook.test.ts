@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { afterAll, expect, jest, test } from '@jest/globals'
 import { split } from 'shlex'
-import { recordIn } from '../../src/cli/output-files.js'
+import { extractRecordJson } from '../../src/cli/output-files.js'
 import { runsOf } from '../../src/dr/record/record.js'
 import { recordSchema } from '../../src/dr/record/record-schema.js'
 import { expectAtAGlance } from '../assertions/screens.js'
@@ -115,7 +115,7 @@ test("the runbook's two commands take three families through an outage, and no a
   expect(firstPage).toContain('A rotation was interrupted')
   for (const { source, newKeys } of FAMILIES)
     expect(firstPage).toContain(`${source} lacked ${newKeys} keys`)
-  const record = recordSchema.parse(recordIn(page))
+  const record = recordSchema.parse(extractRecordJson(page))
   const changes = runsOf(record).map(({ command, timeline }) => [
     command,
     ...['hsm-created', 'write', 'key'].map(

@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm'
 import { expect, test } from '@jest/globals'
-import { plainText } from '../../src/core/text/printable.js'
+import { stripControlCodes } from '../../src/core/text/printable.js'
 import { tryOrNull } from '../../src/core/try-or-null.js'
 import { findCliPrompt } from '../../src/hsm/cloudhsm-cli/commands.js'
 import { parseAnswer } from '../../src/hsm/cloudhsm-cli/json-answer.js'
@@ -39,7 +39,7 @@ const PARSERS = {
   listTokens: (text) => parseTokenValidity(text, 'admin', 3),
   listUsers: (text) =>
     parseListUsers(`Users on server 0(a):\n${text}`, { serverId: 0, label: 'a' }),
-  'a terminal sequence': (text) => plainText(`\u001b${text}`),
+  'a terminal sequence': (text) => stripControlCodes(`\u001b${text}`),
   'a reply': replyTo,
   'the end of a reply': (text) => replyTo(`a${text.slice(0, -1)} `),
 } satisfies Record<string, (text: string) => unknown>

@@ -1,6 +1,6 @@
 import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
 import { changeView } from '../../src/cli/views/change-result.js'
-import { noticeOf } from '../../src/cli/views/command-result.js'
+import { resultNotice } from '../../src/cli/views/command-result.js'
 import type { LockstepError } from '../../src/core/errors/errors.js'
 import { followedBy, type Step } from '../../src/core/errors/step.js'
 import type { ClusterId, RegionName } from '../../src/core/ids.js'
@@ -152,7 +152,7 @@ export async function runCommand(
         ...claimsOf(null, null),
         summary: `${result.outcome}, ${result.reason}`,
         next: result.next,
-        shown: [result, noticeOf(result, changeView())],
+        shown: [result, resultNotice(result, changeView())],
       }
     }
     case 'failback': {
@@ -253,7 +253,7 @@ function claimsOf(
     working: check ? checked.filter(({ works }) => works).map(nameOf) : (change?.working ?? []),
     ready: checked.filter(({ state }) => state === 'ready').map(nameOf),
     next: (check ?? change)?.next ?? null,
-    shown: [check, change, change && noticeOf(change, changeView())],
+    shown: [check, change, change && resultNotice(change, changeView())],
   }
 }
 

@@ -89,25 +89,25 @@ function escaped(content: Content): string {
 export function section(
   title: Block,
   content: readonly (Block | Markup)[],
-  repeated = NO_GLOBAL_FLAGS,
+  globalFlags = NO_GLOBAL_FLAGS,
 ): Content {
   const heading = title instanceof Headline ? [icon(title.tone), title.text] : String(title)
-  const body = markup`${toHtml(content, repeated)}`
+  const body = markup`${toHtml(content, globalFlags)}`
   return body.text !== '' && markup`<section><h2>${heading}</h2>\n${body}</section>\n`
 }
 
 /** Draws the blocks of a screen for a page. */
-export function toHtml(blocks: readonly (Block | Markup)[], repeated = NO_GLOBAL_FLAGS): Content {
-  return blocks.map((block) => drawBlock(block, repeated))
+export function toHtml(blocks: readonly (Block | Markup)[], globalFlags = NO_GLOBAL_FLAGS): Content {
+  return blocks.map((block) => drawBlock(block, globalFlags))
 }
 
-function drawBlock(block: Block | Markup, repeated: GlobalFlags): Content {
+function drawBlock(block: Block | Markup, globalFlags: GlobalFlags): Content {
   if (block instanceof Markup) return block
-  if (isCommand(block)) return codeBlock(formatCommand(block, repeated))
+  if (isCommand(block)) return codeBlock(formatCommand(block, globalFlags))
   if (block instanceof Headline)
     return markup`<h1>${icon(block.tone)}<span>${block.text}</span></h1>\n`
   if (block instanceof Table) return block.rows.length > 0 && drawTable(block)
-  if (block instanceof Hanging) return toHtml([block.rest], repeated)
+  if (block instanceof Hanging) return toHtml([block.rest], globalFlags)
   if (block instanceof Facts) {
     const items = block.rows.map(
       ([name, value]) => markup`<div><dt>${name}</dt><dd>${inline(value)}</dd></div>`,
@@ -115,7 +115,7 @@ function drawBlock(block: Block | Markup, repeated: GlobalFlags): Content {
     return markup`<dl>${items}</dl>\n`
   }
   if (block instanceof Marked)
-    return markup`<div class="problem">${icon(block.tone)}<div>${toHtml([block.text, ...block.details], repeated)}</div></div>\n`
+    return markup`<div class="problem">${icon(block.tone)}<div>${toHtml([block.text, ...block.details], globalFlags)}</div></div>\n`
   return block !== '' && markup`<p>${inline(block instanceof Styled ? block : String(block))}</p>\n`
 }
 

@@ -19,15 +19,15 @@ interface Canvas {
   readonly inColor: boolean
   /** Whether a time is shown as "2 days ago", which only helps a person who reads it now. */
   readonly isRelative: boolean
-  readonly repeated: GlobalFlags
+  readonly globalFlags: GlobalFlags
 }
 
 /** Matches one word of a shell command, which may have spaces within quotes. */
 const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\S)+/g
 
 /** Returns the text to write to a stream, in which each line ends with a newline. */
-export function formatFor(stream: Stream, blocks: readonly Block[], repeated: GlobalFlags): string {
-  return drawLines(blocks, repeated, stream)
+export function formatForStream(stream: Stream, blocks: readonly Block[], globalFlags: GlobalFlags): string {
+  return drawLines(blocks, globalFlags, stream)
     .map((line) => `${line}\n`)
     .join('')
 }
@@ -35,14 +35,14 @@ export function formatFor(stream: Stream, blocks: readonly Block[], repeated: Gl
 /** Escapes, colors and wraps blocks. Without a stream, they get no colors and aren't wrapped. */
 export function drawLines(
   blocks: readonly Block[],
-  repeated: GlobalFlags,
+  globalFlags: GlobalFlags,
   stream?: Stream,
 ): string[] {
   const canvas = {
     width: widthOf(stream ?? {}),
     inColor: stream !== undefined && hasColor(stream),
     isRelative: stream?.isTTY === true,
-    repeated,
+    globalFlags,
   }
   return blocks.flatMap((block) => draw(block, canvas))
 }
@@ -50,7 +50,7 @@ export function drawLines(
 function draw(block: Block, canvas: Canvas): string[] {
   const { width } = canvas
   if (isCommand(block))
-    return breakCommand(formatCommand(block, canvas.repeated), width).map((line) =>
+    return breakCommand(formatCommand(block, canvas.globalFlags), width).map((line) =>
       drawText(paint('command', line), canvas),
     )
   if (block instanceof Listing) return wrap(formatDetail(block), width)

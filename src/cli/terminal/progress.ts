@@ -139,7 +139,7 @@ export class Progress {
   }
 
   /** Returns what a terminal prints for good about an event, above the animated list. */
-  lastingLines(event: RunEvent): Block[] {
+  permanentLines(event: RunEvent): Block[] {
     if (event.type === 'stage-started')
       return this.prefix ? [] : [this.#begun(stageTitles(event)[0] ?? '')]
     const lines = this.#linesWithinStage(event)
@@ -322,7 +322,7 @@ export class Progress {
   #linesOfTargets(): Block[] {
     return [...this.#targets.values()].map(
       (event) =>
-        new Marked(RESULTS[event.type].tone, this.prefix + this.#describe(event), quotedIn(event)),
+        new Marked(RESULTS[event.type].tone, this.prefix + this.#describe(event), quotationsOf(event)),
     )
   }
 
@@ -348,7 +348,7 @@ export class Progress {
 }
 
 /** Returns the utility's own words about an event, to be shown below the event's line. */
-export function quotedIn(event: RunEvent): Quotation[] {
+export function quotationsOf(event: RunEvent): Quotation[] {
   return event.type === 'refused' ? [new Quotation(event.words)] : []
 }
 

@@ -3,10 +3,10 @@
 import { createInterface } from 'node:readline/promises'
 import { catchExpected, LockstepError } from '../../core/errors/errors.js'
 import { NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
-import type { SecretQuestion } from '../../core/io/io.js'
+import type { AskSecretOptions } from '../../core/io/io.js'
 import { printable } from '../../core/text/printable.js'
 import { Secret } from '../../core/text/secret.js'
-import { formatFor } from '../render/lines.js'
+import { formatForStream } from '../render/lines.js'
 import { canRedraw, widthOf } from '../render/style.js'
 import { wrap } from '../render/table.js'
 
@@ -38,7 +38,7 @@ export async function askYesNo(question: string, signal: AbortSignal): Promise<b
  */
 export async function askSecret(
   question: string,
-  { twice, validate }: SecretQuestion,
+  { twice, validate }: AskSecretOptions,
   signal: AbortSignal,
 ): Promise<Secret> {
   requireTerminal(
@@ -51,7 +51,7 @@ export async function askSecret(
     const fault = await catchExpected(Promise.resolve(new Secret(answer)).then(validate))
     if (fault instanceof LockstepError) {
       process.stderr.write(
-        formatFor(process.stderr, [`Try again: ${fault.text.headline}.`], NO_GLOBAL_FLAGS),
+        formatForStream(process.stderr, [`Try again: ${fault.text.headline}.`], NO_GLOBAL_FLAGS),
       )
       continue
     }

@@ -1,17 +1,17 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
 import { LockstepError, Message } from '../../core/errors/errors.js'
 import { NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
-import type { Io, RunEvent, SecretQuestion } from '../../core/io/io.js'
+import type { Io, RunEvent, AskSecretOptions } from '../../core/io/io.js'
 import { printable } from '../../core/text/printable.js'
 import type { Secret } from '../../core/text/secret.js'
 import type { PlanSummary } from '../../rotation/model/change.js'
 import type { Block } from '../render/blocks.js'
 import { problem } from '../render/blocks.js'
-import { formatFor } from '../render/lines.js'
+import { formatForStream } from '../render/lines.js'
 import { canRedraw, widthOf } from '../render/style.js'
 import { HookOutput } from './hook-output.js'
 import type { LiveTasks } from './progress.js'
-import { Progress, quotedIn } from './progress.js'
+import { Progress, quotationsOf } from './progress.js'
 import { askSecret, askYesNo, hasTerminal } from './prompts.js'
 
 /** How long the terminal may stay empty before `PLEASE_WAIT` appears. */
@@ -35,7 +35,7 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
   /** Whether this is a scheduled job. Some schedulers give it a terminal, but nobody is there. */
   isJob = false
   /** The flags that this run was given, and that every command which it prints repeats. */
-  repeated = NO_GLOBAL_FLAGS
+  globalFlags = NO_GLOBAL_FLAGS
   readonly #progress = new Progress()
   /** The progress of each family, if several run at the same time. */
   readonly #families = new Map<string, Progress>()
@@ -119,10 +119,10 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
       this.note(problem('warning', Message.from(event.message).withPrefix(prefix), event.remedy))
     else if (event.type === 'signatures-needed')
       this.note(...event.message.withPrefix(prefix).lines, ...event.commands)
-    else if (this.#isLive) this.note(...progress.lastingLines(event))
+    else if (this.#isLive) this.note(...progress.permanentLines(event))
     else {
       const line = progress.logLine(event, this.verbose)
-      if (line !== null) this.note(logged(prefix + line), ...quotedIn(event))
+      if (line !== null) this.note(logged(prefix + line), ...quotationsOf(event))
     }
   }
 
@@ -143,7 +143,7 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
     }
   }
 
-  askSecret(question: string, options: SecretQuestion = {}): Promise<Secret> {
+  askSecret(question: string, options: AskSecretOptions = {}): Promise<Secret> {
     this.#endPleaseWait()
     return this.#ask(question, () => askSecret(question, options, this.signal))
   }
@@ -168,7 +168,7 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
 
   /** Prints lines for people on stderr, and redraws the task list below them. */
   note(...lines: Block[]): void {
-    this.write(process.stderr, formatFor(process.stderr, lines, this.repeated))
+    this.write(process.stderr, formatForStream(process.stderr, lines, this.globalFlags))
   }
 
   /** Prints an empty line, unless nothing or an empty line was printed last. */

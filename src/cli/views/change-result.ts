@@ -17,7 +17,7 @@ import { type Marked, problem, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
 import type { ResultView } from './command-result.js'
-import { countDone } from './command-result.js'
+import { verdictOnBatch } from './command-result.js'
 import { errorProblem } from './errors.js'
 import { problemsOf } from './findings.js'
 import { CHANGE_NAMES, DELIBERATE_PAUSES, passwordCell, problemsOfStatus } from './status.js'
@@ -40,7 +40,7 @@ export function changeView(verb = 'Rotated'): ResultView<CommandResult | ChangeR
   return {
     verdict: (results, count) =>
       count > 1
-        ? countDone(
+        ? verdictOnBatch(
             verb,
             results,
             count,

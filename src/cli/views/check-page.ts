@@ -41,7 +41,7 @@ const TERMS = new Facts(
 /** Renders a check as one HTML file. */
 export function renderCheckPage(
   { checkedAt, families }: CheckReport,
-  repeated: GlobalFlags,
+  globalFlags: GlobalFlags,
 ): string {
   const sorted = worstLast(families.toReversed()).reverse()
   function all(key: 'family' | 'by' | 'accounts'): string {
@@ -72,7 +72,7 @@ export function renderCheckPage(
   const about = { kind: 'readiness check', names: all('family'), at: checkedAt, simulated }
   return renderReport(
     about,
-    [toHtml(overview), section('Findings and notes', findings, repeated), details],
+    [toHtml(overview), section('Findings and notes', findings, globalFlags), details],
     TERMS,
   )
 }

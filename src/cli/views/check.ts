@@ -10,7 +10,7 @@ import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, problem, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { cellOf, paint, timeText } from '../render/style.js'
-import { countNotes, listProblems, problemsOf } from './findings.js'
+import { renderHiddenNotesHint, listProblems, problemsOf } from './findings.js'
 import { describePasswordAge, renderOutage } from './status.js'
 import { lastStep, renderSteps } from './step.js'
 
@@ -131,7 +131,7 @@ export function renderProblems(families: readonly FamilyCheck[], verbose: boolea
   const { length } = listProblems(families, ({ findings }) =>
     problemsOf(findings.filter(isHidden), null),
   )
-  return [...problems, ...countNotes(length)]
+  return [...problems, ...renderHiddenNotesHint(length)]
 }
 
 /** Lists the Regions that work. Empty if no Region is known to work. */

@@ -14,7 +14,7 @@ import type { Block } from '../render/blocks.js'
 import { Headline, type Marked, paragraphs, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
-import { errorProblem, renderError, reportOf } from './errors.js'
+import { errorProblem, renderError, toErrorReport } from './errors.js'
 import { listProblems } from './findings.js'
 import { lastStep, renderSteps } from './step.js'
 
@@ -41,7 +41,7 @@ export function renderResults<Result extends CommandResult>(
   endings: readonly (Result | FailedResult)[],
   view: ResultView<Result>,
 ): Block[] {
-  if (!endings.some(wasCarriedOut)) return []
+  if (!endings.some(wentBeyondPlan)) return []
   const [only] = endings.length === 1 ? endings : []
   if (only instanceof FailedResult) return renderError(only.error)
 
@@ -73,7 +73,7 @@ export function renderResults<Result extends CommandResult>(
  * Returns a verdict that counts the families for which a command has succeeded.
  * @param verb such as `Rotated`
  */
-export function countDone(
+export function verdictOnBatch(
   verb: string,
   results: readonly CommandResult[],
   count: number,
@@ -91,7 +91,7 @@ export function countDone(
 }
 
 /** Builds a family's notification, which says what its own screen would. Null if it gets none. */
-export function noticeOf<Result extends CommandResult>(
+export function resultNotice<Result extends CommandResult>(
   ending: Result | FailedResult,
   view: ResultView<Result>,
 ): NoticeView | null {
@@ -105,10 +105,10 @@ export function noticeOf<Result extends CommandResult>(
 /** Builds the notification for an error that a run has thrown. */
 export function failureNotice(error: unknown): NoticeView {
   const wasTakenOver = error instanceof LeaseLostError
-  return { outcome: 'failed', code: reportOf(error).code, lines: renderError(error), wasTakenOver }
+  return { outcome: 'failed', code: toErrorReport(error).code, lines: renderError(error), wasTakenOver }
 }
 
 /** Tells whether there is more to show than the plan, which the operator has just seen. */
-export function wasCarriedOut({ outcome }: Pick<CommandResult, 'outcome'>): boolean {
+export function wentBeyondPlan({ outcome }: Pick<CommandResult, 'outcome'>): boolean {
   return outcome !== 'declined' && outcome !== 'planned'
 }

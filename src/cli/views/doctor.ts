@@ -1,7 +1,7 @@
 // The screen of `doctor`.
 
 import { distinctBy, groupBy } from '../../core/collections.js'
-import { capitalized, pluralize } from '../../core/text/format.js'
+import { capitalize, pluralize } from '../../core/text/format.js'
 import type { Diagnosis } from '../../doctor/diagnose.js'
 import { needsInit } from '../../doctor/diagnose.js'
 import type { DoctorCheck } from '../../doctor/doctor-check.js'
@@ -9,7 +9,7 @@ import type { Block, Fact } from '../render/blocks.js'
 import { Facts, Headline, paragraphs, problem, Table } from '../render/blocks.js'
 import type { Text } from '../render/style.js'
 import { paint } from '../render/style.js'
-import { countNotes } from './findings.js'
+import { renderHiddenNotesHint } from './findings.js'
 import { renderSteps } from './step.js'
 
 /** The checks that are made in each Region. */
@@ -38,7 +38,7 @@ export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): B
     .filter(({ topic }) => verbose || topic === 'utility' || topic === 'identity')
     .map(
       ({ topic, region, message }): Fact => [
-        verbose && region ? `${region} ${topic}` : capitalized(topic),
+        verbose && region ? `${region} ${topic}` : capitalize(topic),
         message.headline,
       ],
     )
@@ -46,7 +46,7 @@ export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): B
     failed.length > 0
       ? new Headline('failed', `Found ${pluralize(failed.length, 'problem')}`)
       : new Headline('ok', 'Found no problem with the utility, the routes or the access to AWS'),
-    new Table(['Region', ...TOPICS.map(capitalized)], rows),
+    new Table(['Region', ...TOPICS.map(capitalize)], rows),
     new Facts(...distinctBy(facts, String)),
     [
       // One `init` cures all missing secrets, so it's named only once, as the next step.
@@ -54,7 +54,7 @@ export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): B
         problem('failed', check.message, needsInit(check) ? null : check.remedy),
       ),
       ...shown.map(({ message }) => problem('warning', message)),
-      ...countNotes(notes.length - shown.length),
+      ...renderHiddenNotesHint(notes.length - shown.length),
     ],
     renderSteps(next),
   )

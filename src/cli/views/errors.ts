@@ -41,7 +41,7 @@ interface ErrorReport {
  * Returns the parts of an error that are safe to show. Anything but a `LockstepError` is a bug, and
  * shows only its name and stack frames, since its message may quote a password.
  */
-export function reportOf(error: unknown): ErrorReport {
+export function toErrorReport(error: unknown): ErrorReport {
   if (error instanceof LockstepError)
     return { code: error.code, message: error.text, remedy: error.remedy }
   const { name = 'error', message = '', stack = '' } = Object(error) as Partial<Error>
@@ -61,7 +61,7 @@ export function reportOf(error: unknown): ErrorReport {
  * @param effect a sentence about what the command has changed, if a person would wonder
  */
 export function renderError(error: unknown, effect = ''): Block[] {
-  const { code, message, remedy } = reportOf(error)
+  const { code, message, remedy } = toErrorReport(error)
   const lastLine = paint('detail', effect ? `${effect} (${code})` : `Code: ${code}`)
   // A remedy without a command often only explains, so it isn't called a step.
   const advice = remedy?.command ? renderSteps(remedy) : stepLines(remedy)
@@ -149,7 +149,7 @@ function describeUnknownFlag(message: string, known: readonly string[]): string 
  * because it quotes whatever was typed, even a misplaced password.
  * @param families the names in lockstep.yaml, which are safe to repeat
  */
-export function unknownCommand(
+export function unknownCommandError(
   [first = '', second = '']: string[],
   config: Config,
   families: readonly string[] = [],

@@ -11,10 +11,10 @@ import { paint } from '../render/style.js'
 import { stepsToStart, warnOfStopped } from './change-result.js'
 import { listWorkingRegions } from './check.js'
 import type { ResultView } from './command-result.js'
-import { countDone } from './command-result.js'
+import { verdictOnBatch } from './command-result.js'
 import { errorProblem } from './errors.js'
 import { problemsOf } from './findings.js'
-import { countByRegion } from './keys.js'
+import { formatKeyCounts } from './keys.js'
 
 /** Whether applications can use a Region, in words that follow its name. */
 const REMAINING: Record<Condition, Verdict> = {
@@ -107,7 +107,7 @@ function verdictOnFailback(failbacks: readonly FailbackResult[], count: number):
   if (needless.length === count)
     return { tone: 'ok', text: 'There is no failover to end, so lockstep has checked nothing' }
   if (ended.length + needless.length < count) {
-    if (count > 1) return countDone('Failed back', failbacks, count, ended)
+    if (count > 1) return verdictOnBatch('Failed back', failbacks, count, ended)
     return { tone: 'failed', text: 'Paused the failback. Leave the traffic where it is.' }
   }
   const returned = formatList([...new Set(ended.flatMap((one) => one.returned))])
@@ -139,5 +139,5 @@ function listReturned({ regions, returned }: FailbackResult): string {
 }
 
 function describeCopies({ keys }: FailbackResult): string {
-  return countByRegion(keys.filter(({ result }) => result === 'copied'))
+  return formatKeyCounts(keys.filter(({ result }) => result === 'copied'))
 }

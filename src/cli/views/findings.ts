@@ -55,11 +55,11 @@ export function listProblems<One extends { readonly family: string }>(
       details,
     )
   })
-  return withoutRepeats(sortByTone(distinct))
+  return withoutRepeatedDetails(sortByTone(distinct))
 }
 
 /** Prints the details that neighboring problems share only once, below the last of them. */
-export function withoutRepeats(problems: readonly Marked[]): Marked[] {
+export function withoutRepeatedDetails(problems: readonly Marked[]): Marked[] {
   return problems.map(
     ({ tone, text, details }, at) =>
       new Marked(tone, text, isDeepStrictEqual(details, problems[at + 1]?.details) ? [] : details),
@@ -67,6 +67,6 @@ export function withoutRepeats(problems: readonly Marked[]): Marked[] {
 }
 
 /** Says how many notes a screen leaves out, if any. */
-export function countNotes(count: number): Block[] {
+export function renderHiddenNotesHint(count: number): Block[] {
   return count > 0 ? [paint('detail', `Add --verbose to see ${pluralize(count, 'note')}.`)] : []
 }

@@ -47,7 +47,7 @@ export function historyTable(history: readonly HistoryEntry[], inFull: boolean):
     formatMinute(entry.at).replace(' UTC', ''),
     describeEntry(entry, inFull),
     entry.result,
-    inFull ? entry.by : shortName(entry.by),
+    inFull ? entry.by : shortCallerName(entry.by),
     entry.reason ?? '',
   ])
   return new Table(['When (UTC)', 'What', 'Result', 'By', 'Reason'], rows)
@@ -61,7 +61,7 @@ function describeEntry({ kind, regions, isGiven }: HistoryEntry, inFull: boolean
 }
 
 /** Returns the name of the caller's user or session, or of its role if a machine has named the session. */
-export function shortName(by: string): string {
+export function shortCallerName(by: string): string {
   const path = parseArn(by.split(' as ')[0])?.resource.split('/') ?? []
   const [type, role, session = ''] = path
   return (type === 'assumed-role' && GENERATED_NAME.test(session) ? role : path.at(-1)) || by

@@ -1,7 +1,7 @@
 // The plan and the last screen of `keys sync`.
 
 import { groupBy } from '../../core/collections.js'
-import { capitalized, formatList, pluralize } from '../../core/text/format.js'
+import { capitalize, formatList, pluralize } from '../../core/text/format.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
 import type { KeySyncResult, SyncedKey } from '../../key-sync/sync-keys.js'
 import { isKeySynced } from '../../key-sync/sync-keys.js'
@@ -10,7 +10,7 @@ import { Facts, Headline, paragraphs, Table, warnings } from '../render/blocks.j
 import type { Verdict } from '../render/style.js'
 import { cellOf } from '../render/style.js'
 import type { ResultView } from './command-result.js'
-import { countDone, wasCarriedOut } from './command-result.js'
+import { verdictOnBatch, wentBeyondPlan } from './command-result.js'
 import { errorProblem } from './errors.js'
 import { problemsOf } from './findings.js'
 import { accountFact } from './plan.js'
@@ -49,9 +49,9 @@ export function keyPlanHeadline(plans: readonly KeySyncResult[]): string {
 
 export const KEYS_VIEW: ResultView<KeySyncResult> = {
   verdict: (results, count) =>
-    count > 1 ? countDone('Synced the keys of', results, count) : verdictOnSync(results[0]),
+    count > 1 ? verdictOnBatch('Synced the keys of', results, count) : verdictOnSync(results[0]),
   columns: ['Result'],
-  cells: (result) => [wasCarriedOut(result) ? cellOf(verdictOnSync(result)) : result.outcome],
+  cells: (result) => [wentBeyondPlan(result) ? cellOf(verdictOnSync(result)) : result.outcome],
   details: () => [],
   problems: ({ error, findings, next }) => [
     ...(error ? [errorProblem(error)] : []),
@@ -78,7 +78,7 @@ function verdictOnSync({ outcome, from, to, keys }: KeySyncResult): Verdict {
 }
 
 /** Writes `40 keys to us-east-1, 1 key to eu-west-1`. */
-export function countByRegion(keys: readonly SyncedKey[]): string {
+export function formatKeyCounts(keys: readonly SyncedKey[]): string {
   return [...groupBy(keys, ({ region }) => region)]
     .map(([region, alike]) => `${pluralize(alike.length, 'key')} to ${region}`)
     .join(', ')
@@ -88,10 +88,10 @@ export function countByRegion(keys: readonly SyncedKey[]): string {
 function describeSums(keys: readonly SyncedKey[], copy: string, share: string): string {
   const copies = keys.filter(({ shareWith }) => shareWith === null)
   const sums = [
-    copies.length > 0 && `${copy} ${countByRegion(copies)}`,
+    copies.length > 0 && `${copy} ${formatKeyCounts(copies)}`,
     copies.length < keys.length && `${share} ${pluralize(keys.length - copies.length, 'key')}`,
   ]
-  return capitalized(sums.filter(Boolean).join(', and '))
+  return capitalize(sums.filter(Boolean).join(', and '))
 }
 
 function routeOf({ from, to, shareWith }: SyncedKey): string {

@@ -2,7 +2,7 @@
 
 import { summarizeUsers } from '../../core/model/hsm-user.js'
 import {
-  capitalized,
+  capitalize,
   formatDay,
   formatDuration,
   formatList,
@@ -30,7 +30,7 @@ export function planHeadline(plan: PlanSummary): string {
   const action = `${actionOf(plan, ofUsers)} (${family})`
   return kind === 'failover' || kind === 'failback'
     ? `${jointHeadline([plan])}: ${action}`
-    : capitalized(action)
+    : capitalize(action)
 }
 
 /** Returns the title above several plans of one command. Only a failover can have nothing but starts. */
@@ -75,7 +75,7 @@ export function questionAbout(
   if (possible.length + starts.length === 0) return null
   const verb = possible[0] ? verbOf(possible[0]) : VERBS.failover
   const takesOver = possible.some((plan) => plan.takesOver.length > 0)
-  return takesOver ? `Take over from the other run, and ${verb}?` : `${capitalized(verb)}?`
+  return takesOver ? `Take over from the other run, and ${verb}?` : `${capitalize(verb)}?`
 }
 
 function verbOf({ kind, finishes, restartsAll }: PlanSummary): string {

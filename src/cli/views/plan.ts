@@ -20,7 +20,7 @@ import {
 } from '../render/blocks.js'
 import { joinText, paint, timeText } from '../render/style.js'
 import { listProblems } from './findings.js'
-import { shortName } from './history.js'
+import { shortCallerName } from './history.js'
 import {
   actionOf,
   jointHeadline,
@@ -170,7 +170,7 @@ function sharedFacts(
       state === 'skipped' || state === 'lost' ? `${region} (${state})` : [],
     )
   const accounts = plans.flatMap(({ regions }) => regions.flatMap(({ account }) => account ?? []))
-  const callers = plans.flatMap(({ by }) => (parseArn(by) ? `as ${shortName(by)}` : []))
+  const callers = plans.flatMap(({ by }) => (parseArn(by) ? `as ${shortCallerName(by)}` : []))
   return [
     plans.some((plan) => plan.setsKnownPassword) && ['Replaces', REPLACES_BY_HAND],
     ['Left out', [...new Set(leftOut)].join(', ')],

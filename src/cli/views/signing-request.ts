@@ -13,7 +13,7 @@ const EFFECTS = {
 }
 
 /** Renders what an approver must know before signing a request. */
-export function renderRequest(request: SigningRequest): Block[] {
+export function renderSigningRequest(request: SigningRequest): Block[] {
   return [
     '',
     sanitizeUntrusted(request.purpose, MAX_PURPOSE_LENGTH),

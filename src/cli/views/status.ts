@@ -20,7 +20,7 @@ import { Headline, Marked, paragraphs, problem, Table, warnings } from '../rende
 import type { Text, Verdict } from '../render/style.js'
 import { joinText, paint, sortByTone, timeText } from '../render/style.js'
 import { listProblems } from './findings.js'
-import { shortName } from './history.js'
+import { shortCallerName } from './history.js'
 import { lastStep, renderSteps } from './step.js'
 
 /** What screens call each kind of change that can be unfinished. */
@@ -71,7 +71,7 @@ export function renderStatus(families: readonly StatusWithStep[], verbose = fals
 
 /** Returns the verdict, and then what else needs attention. Only a Region that may be down comes before a failover. */
 function verdictsOn(families: readonly Status[]): [Verdict, ...Verdict[]] {
-  const all = families.flatMap((status) => findTrouble(status) ?? [])
+  const all = families.flatMap((status) => findWorstProblem(status) ?? [])
   const failedOver = families.filter(({ outage }) => outage)
   if (failedOver.length > 0) {
     const hold = failedOver.some(({ dueAt }) => dueAt) ? '. Scheduled rotations are on hold.' : ''
@@ -95,7 +95,7 @@ export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[]
 }
 
 /** Returns the most serious thing that the states show, other than a failover. */
-export function findTrouble(status: Status): Verdict | null {
+export function findWorstProblem(status: Status): Verdict | null {
   const { family, state, regions, desired, unfinished } = status
   function where(matches: (region: RegionStatus) => unknown): string {
     return formatList(regions.filter(matches).map(({ region }) => region))
@@ -140,7 +140,7 @@ export function renderOutage(outage: OutageStatus | null): Marked[] {
   const { at, by, lost, reason, answering } = outage
   // Cut to the minute, so that the families of one failover share this line.
   const when = timeText(`${at.slice(0, 16)}Z`)
-  const text = joinText([`${formatList(lost)}: declared lost `, when, ` by ${shortName(by)}`], '')
+  const text = joinText([`${formatList(lost)}: declared lost `, when, ` by ${shortCallerName(by)}`], '')
   const details = answering.length > 0 ? [`AWS answers again in ${formatList(answering)}.`] : []
   return [
     new Marked('warning', text, [

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { distinctBy } from '../../core/collections.js'
 import { LockstepCommand } from '../../core/errors/command.js'
 import type { Step } from '../../core/errors/step.js'
-import { uncapitalized } from '../../core/text/format.js'
+import { uncapitalize } from '../../core/text/format.js'
 import type { Block } from '../render/blocks.js'
 import { joinText, paint } from '../render/style.js'
 
@@ -26,7 +26,7 @@ function renderStep(label: string, { instruction, command, alternative }: Step):
   // A single sentence needs no second colon. After several, the colon shows which one the command is for.
   const text = instruction.includes('. ') ? instruction : instruction.replace(/:$/, '')
   return [
-    joinText([paint('heading', label), uncapitalized(text)]),
+    joinText([paint('heading', label), uncapitalize(text)]),
     ...(command ? [command] : []),
     ...(alternative ? renderStep('Or:', alternative) : []),
   ]
@@ -48,7 +48,7 @@ export function lastStep(families: readonly FamilyStep[]): Step | null {
     families.every(({ next }) => isDeepStrictEqual(next, last))
   )
     return last
-  return { ...last, instruction: `For ${family}, ${uncapitalized(last.instruction)}` }
+  return { ...last, instruction: `For ${family}, ${uncapitalize(last.instruction)}` }
 }
 
 /** Returns the Regions of a step's `--lost` as one text, if it has that flag. */

@@ -8,7 +8,7 @@ import { Facts, Headline, paragraphs, Table, warnings } from '../render/blocks.j
 import type { Text } from '../render/style.js'
 import { paint } from '../render/style.js'
 import { accountFact } from './plan.js'
-import { describeUser, nameHsm, targetTitle } from './users.js'
+import { describeUser, formatHsmName, targetTitle } from './users.js'
 
 const NO_ROLLBACK = "The password that is overwritten is lost, and you can't roll back"
 const NOT_KNOWN = paint('unknown', 'password not known')
@@ -33,7 +33,7 @@ export function renderSyncPlan(plan: UserPlan): Block[] {
     targetTable(plan, 'What', ({ action }) => actions[action]),
     renderFacts(
       plan,
-      ['From', from ? `${nameHsm(from.id, serverIds[from.id])} in ${from.region}` : ''],
+      ['From', from ? `${formatHsmName(from.id, serverIds[from.id])} in ${from.region}` : ''],
       ['At the source', remark === 'ok' ? '' : remark],
     ),
   )
@@ -121,7 +121,7 @@ function targetTable(
 ): Table {
   const rows = to.map((one) => [
     one.target.region,
-    nameHsm(one.target.id, serverIds[one.target.id]),
+    formatHsmName(one.target.id, serverIds[one.target.id]),
     describe(one),
   ])
   return new Table(['Region', targetTitle(to.map(({ target }) => target)), title], rows)

@@ -21,7 +21,7 @@ import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, problem, Table, warnings } from '../render/blocks.js'
 import type { Text, Tone } from '../render/style.js'
 import { joinText, paint } from '../render/style.js'
-import { withoutRepeats } from './findings.js'
+import { withoutRepeatedDetails } from './findings.js'
 import { renderSteps } from './step.js'
 
 /** The most users for which a listing names the HSMs that disagree. */
@@ -90,7 +90,7 @@ export function renderVerification({
   if (logins.some(isFailedLogin)) tone = 'failed'
   const rows = logins.map(({ target, serverId, outcome, failedLogins }) => [
     target.region,
-    nameHsm(target.id, serverId),
+    formatHsmName(target.id, serverId),
     OUTCOMES[outcome],
     failedLogins ? `${failedLogins} of about ${LOCKOUT_THRESHOLD}` : '',
   ])
@@ -119,7 +119,7 @@ export function targetTitle(targets: readonly Target[]): string {
 }
 
 function renderErrors(errors: readonly LockstepError[]): Block[] {
-  return withoutRepeats(errors.map(({ text, remedy }) => problem('failed', text, remedy)))
+  return withoutRepeatedDetails(errors.map(({ text, remedy }) => problem('failed', text, remedy)))
 }
 
 function verdictOnUsers(
@@ -206,10 +206,10 @@ export function describeUser(row: HsmUser | undefined): Text {
 }
 
 function hsmNames(listings: Listings): string[] {
-  return listings.flatMap(({ hsmIds, serverId }) => hsmIds.map((id) => nameHsm(id, serverId)))
+  return listings.flatMap(({ hsmIds, serverId }) => hsmIds.map((id) => formatHsmName(id, serverId)))
 }
 
 /** Adds an HSM's server ID to its name, if it has one. */
-export function nameHsm(hsmId: string, serverId: number | null = null): string {
+export function formatHsmName(hsmId: string, serverId: number | null = null): string {
   return serverId === null ? hsmId : `${hsmId} (server ${serverId})`
 }

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core'
 import { ChangeCommand } from '../../cli/change-command.js'
-import { allFlag, currentPasswordFlag, drillFlags, exceptFlag, familyArg } from '../../cli/flags.js'
+import { allFlag, currentPasswordFlag, drFlags, exceptFlag, familyArg } from '../../cli/flags.js'
 import { failbackView } from '../../cli/views/failover.js'
 import { keyPlanHeadline, renderKeyPlan } from '../../cli/views/keys.js'
 import { LockstepError } from '../../core/errors/errors.js'
@@ -18,7 +18,7 @@ export default class FailBack extends ChangeCommand {
   ]
   static override args = { family: familyArg }
   static override flags = {
-    ...drillFlags,
+    ...drFlags,
     except: exceptFlag,
     'no-keys': Flags.boolean({ summary: "Don't compare or copy keys" }),
     'current-password': currentPasswordFlag,

@@ -1,5 +1,5 @@
 import { ChangeCommand } from '../../cli/change-command.js'
-import { drillFlags, familyArg, regionFlag } from '../../cli/flags.js'
+import { drFlags, familyArg, regionFlag } from '../../cli/flags.js'
 import { Marked } from '../../cli/render/blocks.js'
 import { failoverView, verdictOnRemaining } from '../../cli/views/failover.js'
 import { failOver } from '../../dr/failover/failover.js'
@@ -28,7 +28,7 @@ export default class FailOver extends ChangeCommand {
       multiple: true,
       delimiter: ',',
     }),
-    ...drillFlags,
+    ...drFlags,
   }
 
   protected override readonly unchangedText =

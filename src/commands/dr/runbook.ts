@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js'
-import { familiesArg, needlessAllFlag, outFlag, settingsFlags } from '../../cli/flags.js'
+import { familiesArg, ignoredAllFlag, outFlag, settingsFlags } from '../../cli/flags.js'
 import { renderRunbookPage } from '../../cli/views/runbook-page.js'
 import { buildRunbook } from '../../dr/runbook.js'
 
@@ -12,7 +12,7 @@ export default class Runbook extends BaseCommand {
     'lockstep dr runbook payments --out runbook.md',
   ]
   static override args = { family: familiesArg }
-  static override flags = { out: outFlag, all: needlessAllFlag, ...settingsFlags }
+  static override flags = { out: outFlag, all: ignoredAllFlag, ...settingsFlags }
 
   protected override readonly formats = ['html', 'markdown'] as const
 
@@ -22,7 +22,7 @@ export default class Runbook extends BaseCommand {
     const names = isAll ? (await this.readSettings()).names : [...new Set(args.family)]
     // A mistake in one family is an error here, since a runbook without it would look complete.
     const families = await Promise.all(names.map((name) => this.openFamily(name)))
-    const markdown = await buildRunbook(families, { isAll, repeated: this.io.repeated })
+    const markdown = await buildRunbook(families, { isAll, globalFlags: this.io.globalFlags })
     await this.writeDocument(this.format === 'html' ? renderRunbookPage(names, markdown) : markdown)
     return { markdown }
   }

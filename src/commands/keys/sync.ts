@@ -47,7 +47,7 @@ export default class Sync extends ChangeCommand {
     transcript: transcriptFlag,
   }
 
-  protected override readonly ctrlCTexts = {
+  protected override readonly cancelMessages = {
     canceling: ['Canceling after the key that is being copied.'],
     canceled: ['Canceled. The keys that were copied so far stay where they are.'],
     exited: ['Exited. To see which keys are still missing:', new LockstepCommand('check')],
@@ -55,7 +55,7 @@ export default class Sync extends ChangeCommand {
 
   async run(): Promise<{ families: CommandResult[] }> {
     const { args, flags } = await this.parse(Sync)
-    const families = await this.openChosen(args.family, flags)
+    const families = await this.openSelectedFamilies(args.family, flags)
     const results = await syncKeys(families, {
       from: flags.from ?? [],
       to: flags.to ?? [],

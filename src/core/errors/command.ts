@@ -1,5 +1,5 @@
 // The commands that a step can name. One of lockstep's own is data until it's printed, and only
-// `formatCommand` makes text of it. That is where it gets the run's repeated flags.
+// `formatCommand` makes text of it. That is where it gets the run's global flags.
 
 import { shellQuote } from '../text/format.js'
 import { printable } from '../text/printable.js'
@@ -60,7 +60,7 @@ export type FlagsOf<Name extends CommandName> = {
   readonly [Flag in FlagTable[Name][number]]?: FlagValues[string]
 }
 
-/** The commands that don't work on a family accept only these of the repeated flags. */
+/** The commands that don't work on a family accept only these of the global flags. */
 const REPEATS_ONLY: { readonly [Name in CommandName]?: readonly GlobalFlagName[] } = {
   approve: [],
   'clusters list': ['profile'],
@@ -112,10 +112,10 @@ export function isCommand(value: unknown): value is AnyCommand {
  * Returns a command as one line, ready to paste. Control characters are escaped, so the command
  * won't work as printed if a path contains one.
  */
-export function formatCommand(command: AnyCommand, repeated: GlobalFlags): string {
+export function formatCommand(command: AnyCommand, globalFlags: GlobalFlags): string {
   if (command instanceof ExternalCommand) return command.text
   const { name, args, flags } = command
-  const added = Object.entries(repeated).filter(
+  const added = Object.entries(globalFlags).filter(
     ([flag]) => !flags[flag] && (REPEATS_ONLY[name]?.some((one) => one === flag) ?? true),
   )
   const words = [...formatFlags(flags), ...formatFlags(Object.fromEntries(added))]
@@ -131,6 +131,6 @@ export function formatFlags(flags: FlagValues): string[] {
 }
 
 /** Returns a replacer for `JSON.stringify` that writes each command as a string. */
-export function commandsAsText(repeated: GlobalFlags): (key: string, value: unknown) => unknown {
-  return (_, value) => (isCommand(value) ? formatCommand(value, repeated) : value)
+export function commandsAsText(globalFlags: GlobalFlags): (key: string, value: unknown) => unknown {
+  return (_, value) => (isCommand(value) ? formatCommand(value, globalFlags) : value)
 }

@@ -49,12 +49,12 @@ export const NO_GLOBAL_FLAGS: GlobalFlags = mapGlobalFlags(() => undefined)
  * Returns the variable in which a hook gets a flag, such as `LOCKSTEP_ROLE_NAME`. It's also that flag's
  * default.
  */
-export function variableOf(name: GlobalFlagName): string {
+export function envVariableOf(name: GlobalFlagName): string {
   return `LOCKSTEP_${name.toUpperCase().replaceAll('-', '_')}`
 }
 
 /** Returns the variables in which a hook gets these values. A missing value unsets its variable. */
-export function asVariables(values: GlobalFlags): NodeJS.ProcessEnv {
-  const pairs = mapGlobalFlags((name) => [variableOf(name), values[name]])
+export function toEnvVariables(values: GlobalFlags): NodeJS.ProcessEnv {
+  const pairs = mapGlobalFlags((name) => [envVariableOf(name), values[name]])
   return Object.fromEntries(Object.values(pairs))
 }

@@ -57,8 +57,8 @@ interface PrintedStep {
 }
 
 /** Returns what `--json` would print for a step. */
-export function printedStep(step: Step | null, repeated: GlobalFlags): PrintedStep | null {
-  return JSON.parse(JSON.stringify(step, commandsAsText(repeated)))
+export function printedStep(step: Step | null, globalFlags: GlobalFlags): PrintedStep | null {
+  return JSON.parse(JSON.stringify(step, commandsAsText(globalFlags)))
 }
 
 /** Returns the lines of a step. Its alternative comes last, after "Or:". */

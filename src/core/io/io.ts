@@ -21,7 +21,7 @@ export interface Io {
    * Asks for a password, a passphrase or an MFA code without showing it.
    * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
    */
-  askSecret(question: string, options?: SecretQuestion): Promise<Secret>
+  askSecret(question: string, options?: AskSecretOptions): Promise<Secret>
   /**
    * Asks a question that `--yes` doesn't answer. If this method is missing, the answer is no.
    * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
@@ -44,7 +44,7 @@ export interface Io {
 }
 
 /** Options for `Io.askSecret`. */
-export interface SecretQuestion {
+export interface AskSecretOptions {
   readonly twice?: boolean
   /**
    * Throws a `LockstepError` to reject an answer and ask again. By default, only an empty answer is

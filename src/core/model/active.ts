@@ -15,7 +15,7 @@ export function requireActive(cluster: Cluster, skip: Skip, remedy?: string): vo
     const wait = hsm.state === 'DEGRADED' ? null : (remedy ?? "Wait until it's ACTIVE.")
     // A cluster's last HSM can't be skipped.
     const canSkip = remedy === undefined && activeHsms(cluster, skip).length > 0
-    throw inactiveError(cluster, hsm)
+    throw inactiveHsmError(cluster, hsm)
       .withRemedy(wait)
       .withRemedy(canSkip ? `Until then, you can leave it out with --skip ${hsm.hsmId}.` : null)
   }
@@ -38,7 +38,7 @@ export function inactiveHsms(cluster: Cluster, skip: Skip): Hsm[] {
  * Returns the error for one of `inactiveHsms`. Waiting doesn't help a DEGRADED HSM: in a real
  * answer, AWS's message says to delete it.
  */
-export function inactiveError({ region }: Cluster, hsm: Hsm): LockstepError {
+export function inactiveHsmError({ region }: Cluster, hsm: Hsm): LockstepError {
   const remedy =
     hsm.state === 'DEGRADED'
       ? 'Replace it: add another HSM to the cluster, and then delete this one.'

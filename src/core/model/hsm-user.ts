@@ -100,7 +100,7 @@ export function parseUserRef(text: string): HsmUserRef | null {
 }
 
 /** Tells whether AWS manages a user's password, so that lockstep must not change it. */
-export function isReserved({ type, name }: HsmUserRef): boolean {
+export function isReservedUser({ type, name }: HsmUserRef): boolean {
   return type === 'AU' || sameName(name, 'app_user') || sameName(name, 'kmsuser')
 }
 

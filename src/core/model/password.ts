@@ -84,7 +84,7 @@ export function requireValidHsmPassword(password: Secret, label: string): void {
  * Refuses a new password that an HSM or its clients could misread.
  * @throws {LockstepError} `PASSWORD_UNUSABLE`
  */
-export function requireNewPassword(password: Secret, label: string): void {
+export function requireValidNewPassword(password: Secret, label: string): void {
   const fault = findFault(NEW, password)
   if (fault) throw new LockstepError('PASSWORD_UNUSABLE', `${label} ${fault}`)
 }

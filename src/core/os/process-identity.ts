@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, readlinkSync } from 'node:fs'
 
 /** Returns `SCOPE PID START-TIME` for this process, or undefined if /proc doesn't tell. */
-export function ownProcessIdentity(): string | undefined {
+export function readProcessIdentity(): string | undefined {
   try {
     return `${readScope()} ${process.pid} ${readStat(process.pid).startTime}`
   } catch {

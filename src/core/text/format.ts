@@ -48,7 +48,7 @@ export function formatList(items: readonly string[], word: 'and' | 'or' = 'and')
 }
 
 /** Begins a phrase with a capital letter. */
-export function capitalized(text: string): string {
+export function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1)
 }
 
@@ -88,7 +88,7 @@ export function formatSecond(at: string): string {
  * whole text. There, a pattern that begins with `^\s*` would scan a run of blank lines again from
  * each line in the run, which takes quadratic time.
  */
-export function linesOf(text: string): string[] {
+export function nonBlankLines(text: string): string[] {
   return text
     .split(/\n+/)
     .map((line) => line.trim())
@@ -96,7 +96,7 @@ export function linesOf(text: string): string[] {
 }
 
 /** Lets a sentence continue another, unless it begins with a name such as "AWS" or "Secrets Manager". */
-export function uncapitalized(sentence: string): string {
+export function uncapitalize(sentence: string): string {
   return sentence.replace(/^(?!Secrets M|Region|Node)[A-Z](?=[a-z']*\b)/, (letter) =>
     letter.toLowerCase(),
   )

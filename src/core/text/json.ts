@@ -16,7 +16,7 @@ export function parseJson(text: string): unknown {
 }
 
 /** Returns the `format` of a stored document if it's higher than `known`, and otherwise null. */
-export function formatAbove(known: number, json: unknown): number | null {
+export function findNewerFormat(known: number, json: unknown): number | null {
   const { format } = Object(json) as { format?: unknown }
   return typeof format === 'number' && format > known ? format : null
 }

@@ -87,6 +87,6 @@ const SEQUENCE = new RegExp(
 )
 
 /** Removes terminal sequences and control characters, except tab and line feed. */
-export function plainText(text: string): string {
+export function stripControlCodes(text: string): string {
   return text.replace(SEQUENCE, '').replace(/(?![\t\n])\p{Cc}/gu, '')
 }

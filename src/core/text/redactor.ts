@@ -110,14 +110,14 @@ export function encodingsOf(password: string): string[] {
     inJson(password),
     // A secret's text is JSON, and the request that carries it is JSON again.
     inJson(inJson(password)),
-    inUri(password),
-    inUri(password).replaceAll('%27', "'"),
+    percentEncode(password),
+    percentEncode(password).replaceAll('%27', "'"),
     ...inBase64,
   ]
 }
 
 /** Percent-encodes a password for a URI, such as that of PKCS #11. */
-export function inUri(password: string): string {
+export function percentEncode(password: string): string {
   // The detour through bytes replaces a lone surrogate, at which the encoding would throw.
   return encodeURIComponent(Buffer.from(password).toString()).replaceAll("'", '%27')
 }

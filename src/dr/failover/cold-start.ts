@@ -9,7 +9,7 @@ import {
 } from '../../core/errors/errors.js'
 import { type HsmId, isHsmId } from '../../core/ids.js'
 import { waitFor } from '../../core/io/wait.js'
-import { DESIRED_HSMS, inactiveError, inactiveHsms } from '../../core/model/active.js'
+import { DESIRED_HSMS, inactiveHsmError, inactiveHsms } from '../../core/model/active.js'
 import { activeHsms, type Cluster, formatCluster } from '../../core/model/cluster.js'
 import { Skip } from '../../core/model/skip.js'
 import { formatDuration } from '../../core/text/format.js'
@@ -73,7 +73,7 @@ async function createHsms(
     count = Math.max(count + 1, cluster.hsms.length)
   }
   const [broken] = inactiveHsms(cluster, Skip.NOTHING)
-  if (broken && activeHsms(cluster).length < DESIRED_HSMS) throw inactiveError(cluster, broken)
+  if (broken && activeHsms(cluster).length < DESIRED_HSMS) throw inactiveHsmError(cluster, broken)
 }
 
 /** Returns a zone in which the cluster has no HSM yet, if it has such a zone. */

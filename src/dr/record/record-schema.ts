@@ -2,7 +2,7 @@
 // password. Times are UTC, ISO 8601.
 
 import * as z from 'zod'
-import { formatAbove } from '../../core/text/json.js'
+import { findNewerFormat } from '../../core/text/json.js'
 
 /**
  * The format that this release writes. Once it's released, any change to the schema must raise this
@@ -152,7 +152,7 @@ export type RegionRecord = z.output<typeof regionSchema>
  * @returns the record, or what is wrong with it, in words that follow the file's name
  */
 export function parseRecord(json: object): IncidentRecord | string {
-  if (formatAbove(RECORD_FORMAT, json) !== null)
+  if (findNewerFormat(RECORD_FORMAT, json) !== null)
     return "is the record of a newer lockstep, which this one can't add to"
   return recordSchema.safeParse(json).data ?? 'is a damaged record'
 }

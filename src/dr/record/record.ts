@@ -69,7 +69,7 @@ export function recordRun(
   facts: CommandFacts,
   callers: readonly FamilyOutcome<CallerIdentities>[],
   endings: readonly RecordedEnding[],
-  repeated: GlobalFlags,
+  globalFlags: GlobalFlags,
 ): IncidentRecord {
   const { startedAt } = earlier[0] ?? facts
   const known = withoutErrors(callers.map(({ result }) => result))
@@ -78,13 +78,13 @@ export function recordRun(
     accountOf,
   )
   const run = {
-    ...recordOutcome(aggregateResults(endings), repeated),
+    ...recordOutcome(aggregateResults(endings), globalFlags),
     by,
     accounts: [...new Set(arns.flatMap((arn) => accountOf(arn) ?? []))],
     simulated: known.some(({ simulated }) => simulated),
     ...facts,
     clusters: known.flatMap(({ clusters }) => clusters),
-    families: endings.map((ending) => recordFamily(ending, startedAt, repeated)),
+    families: endings.map((ending) => recordFamily(ending, startedAt, globalFlags)),
   }
   return { format: RECORD_FORMAT, ...run, auditLog: auditLogCommands([...earlier, run]), earlier }
 }
@@ -134,14 +134,14 @@ export function closedFamilies(runs: readonly RunRecord[], names: readonly strin
 
 function recordOutcome(
   { outcome, error }: ResultSummary,
-  repeated: GlobalFlags,
+  globalFlags: GlobalFlags,
 ): Pick<RunRecord, 'outcome' | 'error'> {
   return {
     outcome: recordedOutcome.parse(outcome),
     error: error && {
       code: error.code,
       message: error.message,
-      remedy: printedStep(error.remedy, repeated),
+      remedy: printedStep(error.remedy, globalFlags),
     },
   }
 }
@@ -149,12 +149,12 @@ function recordOutcome(
 function recordFamily(
   ending: RecordedEnding,
   startedAt: string,
-  repeated: GlobalFlags,
+  globalFlags: GlobalFlags,
 ): FamilyRecord {
   const { lost = [], interrupted = null, isOver = false, keys = [], regions = [] } = ending
   return {
     family: ending.family,
-    ...recordOutcome(ending, repeated),
+    ...recordOutcome(ending, globalFlags),
     lost: [...lost],
     interrupted,
     isOver,
@@ -165,9 +165,9 @@ function recordFamily(
       severity,
       region,
       message: String(message),
-      remedy: printedStep(remedy, repeated),
+      remedy: printedStep(remedy, globalFlags),
     })),
-    next: printedStep(ending.next, repeated),
+    next: printedStep(ending.next, globalFlags),
   }
 }
 

@@ -3,7 +3,7 @@
 import { catchExpected, LockstepError, Message } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
 import { rerunStep } from '../../core/io/io.js'
-import { MistypedPassword } from '../../core/io/reprompt.js'
+import { MistypedPasswordError } from '../../core/io/reprompt.js'
 import { formatCluster } from '../../core/model/cluster.js'
 import { findUser } from '../../core/model/hsm-user.js'
 import { type HsmSession, indicatesBadPassword, readListings } from '../../hsm/api/hsm-client.js'
@@ -47,7 +47,7 @@ export async function refusedAdminError(
     return lockedAdminError(refusal.target, refusal.user)
   if (refusal.isTyped && !accepted) {
     const again = rerunStep(io, 'Type it again')
-    return new MistypedPassword('ADMIN_REFUSED', message, WRONG_PASSWORD).withRemedy(again)
+    return new MistypedPasswordError('ADMIN_REFUSED', message, WRONG_PASSWORD).withRemedy(again)
   }
   if (adminState) return noAdminError(scope, cluster, refusals)
   if (!accepted) return storedPasswordError(scope, cluster, message)

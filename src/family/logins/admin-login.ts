@@ -32,7 +32,7 @@ const MAX_TYPED_PASSWORDS = 2
 /**
  * Logs an admin in on these targets of a cluster, and returns the credential that they accepted.
  * The admin stays logged in.
- * @throws {LockstepError} `ADMIN_REFUSED`, as a `MistypedPassword` if a person should type it again
+ * @throws {LockstepError} `ADMIN_REFUSED`, as a `MistypedPasswordError` if a person should type it again
  */
 export async function logInAdmin(
   scope: AdminScope,

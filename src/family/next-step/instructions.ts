@@ -1,6 +1,6 @@
 // The sentences of a family's next step. Nothing here decides what to do.
 
-import { formatList, uncapitalized } from '../../core/text/format.js'
+import { formatList, uncapitalize } from '../../core/text/format.js'
 
 const CHECK_NETWORK = "No Region answers, so check this host's network and HTTPS_PROXY first."
 const TYPE_SECRETS_PASSWORD = 'If you have changed the secret on purpose, type its password:'
@@ -92,7 +92,7 @@ export function formatInstruction(reason: Reason, after: readonly Precondition[]
   const [first, ...later] = after
   if (first === undefined) return formatReason(reason)
   const rest = formatInstruction(reason, later)
-  if (first === 'traffic-back') return `When the traffic is back, ${uncapitalized(rest)}`
+  if (first === 'traffic-back') return `When the traffic is back, ${uncapitalize(rest)}`
   return `${formatPrecondition(first)} ${rest}`
 }
 

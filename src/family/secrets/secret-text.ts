@@ -11,7 +11,7 @@ import {
   withoutUserName,
 } from '../../core/model/password.js'
 import { parseJson } from '../../core/text/json.js'
-import { encodingsOf, inUri, rememberPassword } from '../../core/text/redactor.js'
+import { encodingsOf, percentEncode, rememberPassword } from '../../core/text/redactor.js'
 import { Secret } from '../../core/text/secret.js'
 import { tryOrNull } from '../../core/try-or-null.js'
 
@@ -256,7 +256,7 @@ function replacePins(value: Value, change: Replacement): { updated: string; rest
     if (!isOurs(name, change)) return pin
     const password = next.password.reveal()
     const isRight = new RegExp(`^${patternOf(next.password)}$`).test(found)
-    const encoded = isUri ? inUri(password) : password
+    const encoded = isUri ? percentEncode(password) : password
     return nameFor(name, next) + colon + (isRight ? found : encoded)
   })
   return { updated, rest: text.replace(pattern, (pin, name) => (isOurs(name, change) ? '' : pin)) }

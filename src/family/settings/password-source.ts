@@ -12,7 +12,7 @@ import { parseClusterRef } from '../../core/model/cluster.js'
 import { type HsmUserRef, sameName, userName } from '../../core/model/hsm-user.js'
 import {
   CREDENTIAL_KEYS,
-  requireNewPassword,
+  requireValidNewPassword,
   requireValidHsmPassword,
   withoutUserName,
 } from '../../core/model/password.js'
@@ -167,7 +167,7 @@ export async function readPassword(source: PasswordSource, options: ReadOptions)
     // Admins are exempt, because an admin's old password may contain a colon.
     if (source.kind === 'secretsmanager' && user?.type === 'CU' && /^\w+:/.test(password.reveal()))
       throw unreadable(options, "the secret has another user's PIN")
-    if (isNew) requireNewPassword(password, label)
+    if (isNew) requireValidNewPassword(password, label)
     else requireValidHsmPassword(password, label)
     return password
   }

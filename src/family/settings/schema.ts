@@ -4,7 +4,7 @@
 import * as z from 'zod'
 import { type ClusterId, isRegionName, type RegionName } from '../../core/ids.js'
 import { parseClusterRef } from '../../core/model/cluster.js'
-import { type HsmUserRef, isReserved, isUserName, parseUserRef } from '../../core/model/hsm-user.js'
+import { type HsmUserRef, isReservedUser, isUserName, parseUserRef } from '../../core/model/hsm-user.js'
 import { UTILITIES } from '../../core/model/utility.js'
 import { PASSWORD_SOURCE, SOURCE_FORMS } from './password-source.js'
 
@@ -32,7 +32,7 @@ const receiver = matching(
 const duration = parsed(parseDuration, 'a duration, such as 30s, 5m, 1h or 90d')
 const wait = duration.refine((ms) => ms <= UNIT_MS.h, 'must be at most 1h')
 const user = parsed(parseUserRef, 'NAME or CU:NAME, of up to 31 letters, digits and _').refine(
-  (ref) => !isReserved(ref),
+  (ref) => !isReservedUser(ref),
   "can't have kmsuser or app_user, whose passwords AWS manages",
 )
 

@@ -5,7 +5,7 @@ import * as z from 'zod'
 import { type ClusterId, isClusterId, isHsmId, isRegionName } from '../../core/ids.js'
 import { canonicalUser, type HsmUserRef, isUserName } from '../../core/model/hsm-user.js'
 import { isValidHsmPassword } from '../../core/model/password.js'
-import { formatAbove, parseJson } from '../../core/text/json.js'
+import { findNewerFormat, parseJson } from '../../core/text/json.js'
 import { UntrustedText } from '../../core/text/printable.js'
 import { Secret } from '../../core/text/secret.js'
 
@@ -228,7 +228,7 @@ export function parseState(text: Secret | null, now: number): ParsedState {
   if (text === null || text.reveal() === '{}') return { state: emptyState() }
   const json = parseJson(text.reveal())
   // The format comes first, since nothing else in a newer document need fit this release's schema.
-  const newerFormat = formatAbove(STATE_FORMAT, json)
+  const newerFormat = findNewerFormat(STATE_FORMAT, json)
   if (newerFormat !== null) return { newerFormat }
 
   const { data: state, error } = stateSchema.safeParse(json)

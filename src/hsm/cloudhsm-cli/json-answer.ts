@@ -1,7 +1,7 @@
 import { visit } from 'jsonc-parser'
 import * as z from 'zod'
 import { parseJson } from '../../core/text/json.js'
-import { plainText } from '../../core/text/printable.js'
+import { stripControlCodes } from '../../core/text/printable.js'
 import { parseOutput, UnexpectedOutputError } from '../api/hsm-client.js'
 import { matchLines } from '../pty/output.js'
 
@@ -26,7 +26,7 @@ const MAX_DEPTH = 64
  */
 export function parseAnswer(verbatim: string): CliAnswer {
   const escaped = withControlsEscaped(verbatim)
-  const printed = plainText(escaped)
+  const printed = stripControlCodes(escaped)
   const start = printed.search(/^\{/m)
   if (start < 0) return { succeeded: false, text: extractErrorMessage(printed) }
   const end = start + documentLength(printed.slice(start))

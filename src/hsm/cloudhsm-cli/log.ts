@@ -1,7 +1,7 @@
 // CloudHSM CLI's log: configures it, reads errors from it, and filters it out of the output.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { plainText } from '../../core/text/printable.js'
+import { stripControlCodes } from '../../core/text/printable.js'
 
 const COLOR = String.raw`\u001b\[[\d;]*m`
 /** Real logs have times in UTC, and times with an offset such as `+02:00`. */
@@ -68,7 +68,7 @@ export function readLoggedErrors(folder: string): readonly string[] {
       .sort()
       .flatMap((name) => readFileSync(join(folder, name), 'utf8').split('\n'))
     const errors = lines.flatMap((line) => LOGGED_ERROR.exec(line)?.[1]?.trimEnd() ?? [])
-    return [...new Set(errors)].slice(-LINES).map((error) => `log: ${plainText(error)}`)
+    return [...new Set(errors)].slice(-LINES).map((error) => `log: ${stripControlCodes(error)}`)
   } catch {
     return []
   }

@@ -1,5 +1,5 @@
 import { formatUser, type HsmUser, type HsmUserType } from '../../core/model/hsm-user.js'
-import { plainText } from '../../core/text/printable.js'
+import { stripControlCodes } from '../../core/text/printable.js'
 import { UnexpectedOutputError } from '../api/hsm-client.js'
 import { matchLines } from '../pty/output.js'
 import type { ServerName } from './results.js'
@@ -25,7 +25,7 @@ export function parseListUsers(verbatim: string, server: ServerName): HsmUser[] 
   const lines = sectionOf(verbatim, server)
   if (lines.length === 0) return null
   const users = lines.filter(isUserRow).map(parseRow)
-  const announced = matchLines(plainText(lines.join('\n')), COUNT).map(([, count]) => Number(count))
+  const announced = matchLines(stripControlCodes(lines.join('\n')), COUNT).map(([, count]) => Number(count))
   if (announced.length !== 1 || announced[0] !== users.length) {
     throw new UnexpectedOutputError(
       `listUsers shows ${users.length} users, but its total is different or missing`,
@@ -44,14 +44,14 @@ export function parseListUsers(verbatim: string, server: ServerName): HsmUser[] 
  * because a user's name may look like an error message.
  */
 export function isUserRow(line: string): boolean {
-  return /^\d+\s/.test(plainText(line).trim())
+  return /^\d+\s/.test(stripControlCodes(line).trim())
 }
 
 function sectionOf(verbatim: string, { serverId, label }: ServerName): string[] {
   const lines: string[] = []
   let isInside = false
   for (const line of verbatim.split('\n')) {
-    const heading = HEADING.exec(plainText(line).trim())
+    const heading = HEADING.exec(stripControlCodes(line).trim())
     if (heading !== null) isInside = Number(heading[1]) === serverId && heading[2] === label
     if (isInside) lines.push(line)
   }

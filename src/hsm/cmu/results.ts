@@ -1,6 +1,6 @@
 // Turns CMU's replies to logins and writes into a `UtilityResult`.
 
-import { linesOf } from '../../core/text/format.js'
+import { nonBlankLines } from '../../core/text/format.js'
 import { type RefusalReason, UnexpectedOutputError, type UtilityResult } from '../api/hsm-client.js'
 import { isBusy, isBusyResult } from '../driver/busy.js'
 import { matchLines } from '../pty/output.js'
@@ -33,7 +33,7 @@ const MASKED_OBJECT = /^(Extract|Insert)MaskedObject: (0x[0-9a-f]+) !$/i
 
 /** Returns the refusal in `text`, if its message is known. */
 export function parseRefusal(text: string): (UtilityResult & { kind: 'refused' }) | null {
-  const lines = linesOf(text)
+  const lines = nonBlankLines(text)
   for (const [pattern, reason] of REASONS) {
     const line = lines.find((candidate) => pattern.test(candidate))
     if (line !== undefined) return { kind: 'refused', reason, text: line }
@@ -101,11 +101,11 @@ export function parseSyncUser(text: string): UtilityResult {
 function resultOf(text: string, looksDone: boolean): UtilityResult {
   const refusal = parseRefusal(text)
   if (looksDone && refusal === null && !FAILURE.test(text)) return { kind: 'done' }
-  const message = linesOf(text).join(' | ')
+  const message = nonBlankLines(text).join(' | ')
   if (LOST.test(text)) return { kind: 'unknown', text: message }
   return refusal ?? { kind: UNFINISHED.test(text) ? 'unknown' : 'failed', text: message }
 }
 
 function withoutAnnouncement(text: string): string[] {
-  return linesOf(text).filter((line) => !ANNOUNCEMENT.test(line))
+  return nonBlankLines(text).filter((line) => !ANNOUNCEMENT.test(line))
 }

@@ -1,8 +1,8 @@
 // Turns the raw output of a utility in a terminal into replies: finds prompts, and removes echoes,
 // log entries and escape sequences.
 
-import { linesOf } from '../../core/text/format.js'
-import { ESCAPE, plainText } from '../../core/text/printable.js'
+import { nonBlankLines } from '../../core/text/format.js'
+import { ESCAPE, stripControlCodes } from '../../core/text/printable.js'
 
 /** How to recognize one utility's prompts and log entries. `Name` is the union of prompt names. */
 export interface OutputSyntax<Name extends string> {
@@ -81,7 +81,7 @@ export class OutputBuffer<Name extends string> {
 
   /** The unfinished line as plain text, cut to the maximum length of a prompt. */
   get lastLine(): string {
-    return plainText((this.#line + this.#rest).slice(-MAX_PROMPT))
+    return stripControlCodes((this.#line + this.#rest).slice(-MAX_PROMPT))
   }
 
   add(piece: string): void {
@@ -115,7 +115,7 @@ export class OutputBuffer<Name extends string> {
     return {
       prompt,
       promptLine: lastRedraw(line),
-      text: answer(plainText(printed)),
+      text: answer(stripControlCodes(printed)),
       verbatim: answer(withPlainLineEnds(printed)),
     }
   }
@@ -133,7 +133,7 @@ export class OutputBuffer<Name extends string> {
       .slice(-MAX_TRANSCRIPT)
       .split('\n')
       .map((line, at, { length }) =>
-        at === 0 || at === length - 1 ? lastRedraw(line) : plainText(line),
+        at === 0 || at === length - 1 ? lastRedraw(line) : stripControlCodes(line),
       )
       .join('\n')
     if (printed.length > MAX_TRANSCRIPT) return text.slice(text.indexOf('\n') + 1)
@@ -180,7 +180,7 @@ function withoutEcho(text: string, typed: string | undefined): string {
   if (typed === undefined) return text
   // A line editor that repaints shows the prompt again, with the input after it.
   const firstLine = text.slice(0, text.indexOf('\n') + 1)
-  if (plainText(firstLine).endsWith(`> ${typed}\n`)) return text.slice(firstLine.length)
+  if (stripControlCodes(firstLine).endsWith(`> ${typed}\n`)) return text.slice(firstLine.length)
   const body = text.startsWith(' ') ? text.slice(1) : text
   return body.startsWith(`${typed}\n`) ? body.slice(typed.length + 1) : text
 }
@@ -193,7 +193,7 @@ function lastRedraw(line: string): string {
   return (
     line
       .split(LINE_START)
-      .map(plainText)
+      .map(stripControlCodes)
       .findLast((text) => text !== '') ?? ''
   )
 }
@@ -208,7 +208,7 @@ function withPlainLineEnds(text: string): string {
 
 /** Matches a pattern against each trimmed line that isn't blank, and returns the matches. */
 export function matchLines(text: string, pattern: RegExp): RegExpExecArray[] {
-  return linesOf(text)
+  return nonBlankLines(text)
     .map((line) => pattern.exec(line))
     .filter((match) => match !== null)
 }

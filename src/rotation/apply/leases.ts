@@ -9,7 +9,7 @@ import {
 } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { type Clock, isoTime } from '../../core/io/clock.js'
-import { ownProcessIdentity } from '../../core/os/process-identity.js'
+import { readProcessIdentity } from '../../core/os/process-identity.js'
 import { formatList } from '../../core/text/format.js'
 import { UntrustedText } from '../../core/text/printable.js'
 import type { FamilyContext } from '../../family/context/family.js'
@@ -266,7 +266,7 @@ class Lease {
     draft.lease = {
       holder: new UntrustedText(this.holder),
       until: isoTime(until),
-      process: ownProcessIdentity(),
+      process: readProcessIdentity(),
     }
   }
 }

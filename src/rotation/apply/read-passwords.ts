@@ -2,7 +2,7 @@
 // are taken, so that a person who walks away from a prompt blocks no other run.
 
 import { LockstepError, Message } from '../../core/errors/errors.js'
-import type { MistypedPassword } from '../../core/io/reprompt.js'
+import type { MistypedPasswordError } from '../../core/io/reprompt.js'
 import type { Secret } from '../../core/text/secret.js'
 import { readCredentials } from '../../family/context/given-passwords.js'
 import { readAdminPasswords, requireNoAdminPassword } from '../../family/logins/admin-state.js'
@@ -39,7 +39,7 @@ export async function readPasswords(
 export async function askAgain(
   plan: Plan,
   { current, next }: GivenPasswords,
-  typo: MistypedPassword,
+  typo: MistypedPasswordError,
 ): Promise<GivenPasswords> {
   // The admin may still be logged in on some clusters.
   await plan.sessions.close()

@@ -4,7 +4,7 @@
 import { LockstepError, Message } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
 import { rerunStep } from '../../core/io/io.js'
-import { MistypedPassword } from '../../core/io/reprompt.js'
+import { MistypedPasswordError } from '../../core/io/reprompt.js'
 import { formatCluster } from '../../core/model/cluster.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
@@ -185,7 +185,7 @@ export function currentRefusedError(
   const again = isTyped
     ? rerunStep(family.io, 'Type the password again')
     : rerunStep(family.io, 'Try the same password once more', { retry: true })
-  const Refusal = isTyped ? MistypedPassword : LockstepError
+  const Refusal = isTyped ? MistypedPasswordError : LockstepError
   const warning = 'Check the password, since about five failed logins lock a user.'
   // A person has had a second try by then, so a command that needs no further one is better.
   return new Refusal('LOGIN_REFUSED', message, warning)

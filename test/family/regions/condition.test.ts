@@ -2,7 +2,7 @@
 
 import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../../src/check/check-family.js'
-import { findTrouble } from '../../../src/cli/views/status.js'
+import { findWorstProblem } from '../../../src/cli/views/status.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import type { Condition } from '../../../src/family/regions/condition.js'
 import { readStatus } from '../../../src/status/status-report.js'
@@ -37,7 +37,7 @@ test.each<[string, (world: World) => void]>([
   await world.time.pass(3_600_000)
   const check = await world.run(checkFamily)
   const status = await world.run(readStatus)
-  expect([check.state, findTrouble(status)?.tone]).toEqual(['not-ready', 'warning'])
+  expect([check.state, findWorstProblem(status)?.tone]).toEqual(['not-ready', 'warning'])
   expect(commandsIn(status.next)).toEqual([commandsIn(check.next)[0]])
 })
 

@@ -3,7 +3,7 @@ import { sign } from 'node:crypto'
 import { mkdir, readdir, readFile, symlink, unlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, test } from '@jest/globals'
-import { renderRequest } from '../../../src/cli/views/signing-request.js'
+import { renderSigningRequest } from '../../../src/cli/views/signing-request.js'
 import { systemClock } from '../../../src/core/io/clock.js'
 import { runShell } from '../../../src/core/os/shell.js'
 import { sha256 } from '../../../src/core/sha256.js'
@@ -124,7 +124,7 @@ describe('approve', () => {
   test('a request says that a signature allows any one change, and a no writes nothing', async () => {
     await plantRequest({})
     await approve(async (request) => {
-      expectScreen('approve.txt', renderRequest(request))
+      expectScreen('approve.txt', renderSigningRequest(request))
       return false
     })
     expect(await readdir(folder)).toHaveLength(1)

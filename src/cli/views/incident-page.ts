@@ -68,7 +68,7 @@ const TERMS = new Facts(
  * Renders the record as one HTML file. The page embeds the record as JSON, so that the next run can
  * read it back and add to it.
  */
-export function renderDrillPage(record: IncidentRecord): string {
+export function renderIncidentPage(record: IncidentRecord): string {
   const { startedAt: at, simulated } = record
   const runs = runsOf(record)
   const families = resultsByFamily(runs)
