@@ -15,6 +15,7 @@ import {
 import type { Step } from '../core/errors/step.js'
 import { followedBy } from '../core/errors/step.js'
 import type { ClusterId, RegionName } from '../core/ids.js'
+import { rerunCommand } from '../core/io/io.js'
 import { requireClones } from '../core/model/clones.js'
 import { formatCluster, requireDistinctAddresses } from '../core/model/cluster.js'
 import { formatUser, sameUser } from '../core/model/hsm-user.js'
@@ -292,7 +293,7 @@ function stepAfterCheck(
   const [first, blocker] = [uncured[0], uncured.find(blocksChanges)]
   const again = {
     instruction: 'When you have fixed that, check again:',
-    command: family.io.rerun?.() ?? family.command('check', { skip: skip.names }),
+    command: rerunCommand(family.io) ?? family.command('check', { skip: skip.names }),
   }
   return nextStep(family, allRegions, skip, {
     seen: observationsOfChecks(checked),

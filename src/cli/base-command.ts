@@ -2,39 +2,31 @@ import { Command, type Interfaces } from '@oclif/core'
 import type { AwsScope } from '../aws/aws.js'
 import { openAws } from '../aws/open-aws.js'
 import type { CommandName, FlagValues } from '../core/errors/command.js'
-import { commandsAsText, LockstepCommand } from '../core/errors/command.js'
+import { commandsAsText } from '../core/errors/command.js'
 import { EXIT, exitCodeOf, hasCode } from '../core/errors/errors.js'
-import { mapGlobalFlags, envVariableOf } from '../core/errors/global-flags.js'
-import type { RegionName } from '../core/ids.js'
-import type { Io } from '../core/io/io.js'
+import { mapGlobalFlags } from '../core/errors/global-flags.js'
+import type { RerunResult } from '../core/io/io.js'
 import { Skip } from '../core/model/skip.js'
 import { writeFileAtomically } from '../core/os/files.js'
 import { formatList } from '../core/text/format.js'
 import { formatJson, printableLines } from '../core/text/printable.js'
-import { Families } from '../family/context/families.js'
-import { type FamilyContext, type OpenOptions, openFamily } from '../family/context/family.js'
 import type { ResultSummary } from '../family/results/command-result.js'
 import { aggregateResults, exitCodeFor } from '../family/results/command-result.js'
-import { localSettingsOf } from '../family/settings/settings.js'
-import { readSettingsFile, type SettingsFile } from '../family/settings/settings-file.js'
-import { Transcript } from '../hsm/api/transcript.js'
 import { Outbox } from './outbox.js'
 import {
   type Format,
   formatFromExtension,
-  type LogFile,
-  openLogFile,
   requireNoRecord,
   requireOutputPath,
 } from './output-files.js'
 import type { Block } from './render/blocks.js'
 import { problem } from './render/blocks.js'
 import { formatForStream } from './render/lines.js'
+import { buildRerun } from './rerun.js'
+import { RunLogs } from './run-logs.js'
+import { type CancelMessages, DEFAULT_CANCEL_MESSAGES, handleSignals } from './signals.js'
 import { TerminalIo } from './terminal/terminal-io.js'
 import { renderError, toErrorReport, usageError } from './views/errors.js'
-
-/** One Ctrl-C can arrive twice: from the terminal, and from a wrapper such as `timeout` or `npx`. */
-const SAME_CTRL_C_MS = 1000
 
 type Values = Record<string, unknown>
 
@@ -51,16 +43,8 @@ interface SharedFlags {
   readonly skip?: readonly Skip[]
 }
 
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-
 /**
- * Matches a password source that must not be printed, because it may contain the password itself:
- * any `command:`, and an `env:` whose value doesn't look like the name of a variable.
- */
-const MAY_CONTAIN_PASSWORD = /command:|env:(?![A-Z_]+\d?$)/
-
-/**
- * The base class of all commands. It handles the shared flags, output, errors and signals.
+ * The base class of all commands. It parses the shared flags, and prints results and errors.
  * Results go to stdout, and everything else to stderr. With `--json`, oclif prints the return value
  * of `run` as the result.
  */
@@ -69,8 +53,8 @@ export abstract class BaseCommand extends Command {
 
   /** The command as people type it, such as `rotate start`. */
   protected readonly commandName = this.id?.replace(':', ' ') ?? ''
-  readonly #stop = new AbortController()
-  protected readonly io = new TerminalIo(this.#stop.signal, (added) => this.rerun(added))
+  readonly #abortController = new AbortController()
+  protected readonly io = new TerminalIo(this.#abortController.signal, (added) => this.rerun(added))
   protected readonly outbox = new Outbox(this.io, this.commandName)
   /**
    * Shared by all families, so that the operator types an MFA code only once, and lockstep waits
@@ -84,35 +68,20 @@ export abstract class BaseCommand extends Command {
   protected readonly formats: readonly Format[] = []
   /** The format that `--format` or the extension of `--out` asks for. Set by `parse`. */
   protected format: Format | undefined
-  /** Collects the dialog with AWS's utility. Set by `parse` if `--transcript` was given. */
-  protected transcript: Transcript | undefined
+  /** The logs of `--events` and `--transcript`. Opened by `parse`. */
+  protected readonly logs = new RunLogs(this.io, this.commandName)
   /** The Regions and HSMs of all `--skip` flags. Set by `parse`. */
   protected skip = Skip.NOTHING
   /** Where the command acts, and with which role. */
   protected scopes: readonly Pick<AwsScope, 'region' | 'roleArn'>[] = []
   /** What the operator reads after Ctrl-C, once a change has begun. */
-  protected readonly cancelMessages: Record<'canceling' | 'canceled' | 'exited', Block[]> = {
-    canceling: ['Canceling. lockstep first tries to start any applications that it has stopped.'],
-    // The run may have taken over from another run, so it can't claim that nothing has changed.
-    canceled: [
-      'Canceled before any password was set. To see the state of each Region:',
-      new LockstepCommand('status'),
-    ],
-    exited: [
-      'Exited in the middle of a change, so applications may be stopped. To see how far it got:',
-      new LockstepCommand('status'),
-    ],
-  }
+  protected readonly cancelMessages: CancelMessages = DEFAULT_CANCEL_MESSAGES
   /** What is true if the operator cancels before a change has begun. */
   protected readonly unchangedText: string = 'Nothing has changed.'
   #flags: SharedFlags = {}
   /** The arguments and flags as they were typed. */
   #tokens: Interfaces.ParserOutput['raw'] = []
-  #settingsFile: Promise<SettingsFile> | undefined
-  #eventsFile: LogFile | undefined
-  #transcriptFile: LogFile | undefined
-  /** When the first Ctrl-C came, by `performance.now()`. */
-  #firstCtrlCAt: number | undefined
+  #removeSignalHandlers: (() => void) | undefined
 
   /**
    * Parses the command line, applies the shared flags, and starts to handle signals. It also opens
@@ -134,87 +103,25 @@ export abstract class BaseCommand extends Command {
     this.io.verbose = this.#flags.verbose === true
     this.io.isJob = this.#flags.due === true
     this.format = this.#flags.format
-    await this.#openFiles(this.#flags)
+    await this.#checkOutputFile(this.#flags)
+    await this.logs.open(this.#flags)
     this.io.expectOutput()
-    for (const signal of SIGNALS) process.on(signal, this.#onSignal)
+    this.#removeSignalHandlers = handleSignals({
+      io: this.io,
+      controller: this.#abortController,
+      messages: this.cancelMessages,
+      beforeExit: () => this.logs.writeTranscript(),
+    })
     return parsed
   }
 
-  /** Reads lockstep.yaml, or the file of `--file`. Later calls return the same result. */
-  protected readSettings(): Promise<SettingsFile> {
-    this.#settingsFile ??= readSettingsFile(this.io.globalFlags.file)
-    return this.#settingsFile
-  }
-
-  /**
-   * Opens the named families, or all families if none is named. If there are several, each line of
-   * progress includes its family's name.
-   * @param lost the Regions of `--lost`, which are skipped like those of `--skip`
-   */
-  protected async openFamilies(
-    named: readonly string[] = [],
-    optionsOf = (_name: string): OpenOptions => ({}),
-    lost: readonly RegionName[] = [],
-  ): Promise<Families> {
-    const all = (await this.readSettings()).names
-    const names = named.length > 0 ? [...new Set(named)] : all
-    const isWholeFile = all.length > 1 && all.every((name) => names.includes(name))
-    const skip = this.skip.withRegions(lost)
-    const families = await Families.open(
-      names,
-      (name, shared) => {
-        const io = names.length > 1 ? this.io.forFamily(name) : this.io
-        return this.openFamily(name, { ...optionsOf(name), ...shared, isWholeFile }, io)
-      },
-      skip,
-    )
-    this.scopes = families.opened
-      .flatMap(({ settings }) => localSettingsOf(settings))
-      .filter(({ region }) => !skip.regions.includes(region))
-    return families
-  }
-
-  /** Opens the named family. The name may be left out if the settings have only one family. */
-  protected async openFamily(
-    name?: string,
-    options?: OpenOptions,
-    io: Io = this.io,
-  ): Promise<FamilyContext> {
-    const settings = (await this.readSettings()).family(name)
-    const { transcript, aws } = this
-    // In a hook, the flags default to those of the hook's run.
-    const globalFlags = mapGlobalFlags(
-      (name) => this.io.globalFlags[name] ?? process.env[envVariableOf(name)],
-    )
-    const shared = { ...globalFlags, transcript, services: { aws } }
-    return openFamily(settings, io, { ...shared, ...options })
-  }
-
   /** Returns this run's own command with some flags added. See `Io.rerun`. */
-  protected rerun(added: FlagValues = {}): LockstepCommand | null | undefined {
-    if (Object.keys(added).some((name) => !(name in this.ctor.flags))) return null
-    if (this.argv.some((word) => MAY_CONTAIN_PASSWORD.test(word))) return undefined
-    const args: string[] = []
-    const flags: Record<string, string[] | true> = {}
-    function add(name: string, value: string | readonly string[] | true): void {
-      const before = Array.isArray(flags[name]) ? flags[name] : []
-      flags[name] = value === true || [...new Set(before.concat(value))]
-    }
-    for (const token of this.#tokens) {
-      if (token.type === 'arg') args.push(token.input)
-      else add(token.flag, this.ctor.flags[token.flag]?.type === 'option' ? token.input : true)
-    }
-    // Pasting one --retry after another would lock the user, so no step repeats that flag.
-    if (added['retry'] && flags['retry']) return null
-    delete flags['retry']
-    delete flags['yes']
-    // Printing adds this again, except after a check.
-    delete flags['role-name']
-    for (const [name, value] of Object.entries(added)) {
-      if (value) add(name, value)
-      else delete flags[name]
-    }
-    return new LockstepCommand(this.commandName as CommandName, flags, args)
+  protected rerun(added: FlagValues = {}): RerunResult {
+    const name = this.commandName as CommandName
+    return buildRerun(
+      { name, declaredFlags: this.ctor.flags, argv: this.argv, tokens: this.#tokens },
+      added,
+    )
   }
 
   /**
@@ -308,63 +215,18 @@ export abstract class BaseCommand extends Command {
   protected override async finally(): Promise<void> {
     // The result is already printed, so a slow receiver delays only the exit.
     await this.outbox.flush()
-    this.#writeTranscript()
-    this.#transcriptFile?.close()
+    this.logs.close()
     this.io.removeAllListeners()
-    this.#eventsFile?.close()
     await this.io.endProgress()
-    for (const signal of SIGNALS) process.off(signal, this.#onSignal)
+    this.#removeSignalHandlers?.()
   }
 
-  async #openFiles({ events, transcript, out }: SharedFlags): Promise<void> {
-    if (out !== undefined && this.formats.length > 0) {
-      this.format ??= formatFromExtension(out, this.formats)
-      await requireOutputPath(out)
-      await requireNoRecord(out)
-    }
-    if (events !== undefined) {
-      this.#eventsFile = await openLogFile(events, this.io)
-      this.io.on('event', (event) => {
-        const replacer = commandsAsText(this.io.globalFlags)
-        this.#eventsFile?.append(`${JSON.stringify({ at: new Date(), ...event }, replacer)}\n`)
-      })
-    }
-    if (transcript !== undefined) {
-      this.#transcriptFile = await openLogFile(transcript, this.io)
-      this.transcript = new Transcript()
-      this.io.note(`The transcript goes to ${transcript}. Read it before you share it.`)
-    }
-  }
-
-  #writeTranscript(): void {
-    if (this.transcript === undefined) return
-    const title = `${this.commandName}, exit code ${process.exitCode ?? EXIT.done}`
-    this.#transcriptFile?.append(this.transcript.format(title))
-  }
-
-  /**
-   * Asks the run to cancel, and leave applications working. Only a second Ctrl-C exits at once. Other signals
-   * don't count, because a single `systemctl stop` or a closed terminal sends several of them.
-   */
-  readonly #onSignal = async (signal: NodeJS.Signals): Promise<void> => {
-    const { hasBegun } = this.io
-    if (hasBegun && !this.#stop.signal.aborted) {
-      const { canceling } = this.cancelMessages
-      // The terminal has just printed "^C", without a line break.
-      if (signal === 'SIGINT')
-        this.io.note('', ...canceling, 'To exit now without that, press Ctrl-C again.')
-      else this.io.note(...canceling)
-    }
-    this.#stop.abort(signal)
-    if (signal !== 'SIGINT') return
-    this.#firstCtrlCAt ??= performance.now()
-    if (performance.now() - this.#firstCtrlCAt < SAME_CTRL_C_MS) return
-    void this.io.endProgress()
-    process.exitCode = hasBegun ? EXIT.paused : EXIT.nothingChanged
-    this.#writeTranscript()
-    if (hasBegun) this.io.note('', ...this.cancelMessages.exited)
-    await this.io.endProgress()
-    process.exit()
+  /** Checks that the file of `--out` can be written, and takes the format from its extension. */
+  async #checkOutputFile({ out }: SharedFlags): Promise<void> {
+    if (out === undefined || this.formats.length === 0) return
+    this.format ??= formatFromExtension(out, this.formats)
+    await requireOutputPath(out)
+    await requireNoRecord(out)
   }
 }
 

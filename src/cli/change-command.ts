@@ -11,13 +11,13 @@ import type { CommandResult, FailedResult } from '../family/results/command-resu
 import type { AdminPasswordFlag } from '../family/settings/password-source.js'
 import type { SettingsFile } from '../family/settings/settings-file.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/model/change.js'
-import { BaseCommand } from './base-command.js'
+import { FamilyCommand } from './family-command.js'
 import type { ChangeFlags } from './flags.js'
 import type { RecordedCommand, Recorder } from './recorder.js'
 import { hasTerminal } from './terminal/prompts.js'
 import { changeView } from './views/change-result.js'
 import type { ResultView } from './views/command-result.js'
-import { failureNotice, resultNotice, renderResults } from './views/command-result.js'
+import { failureNotice, renderResults, resultNotice } from './views/command-result.js'
 import { renderPlans } from './views/plan.js'
 import { planHeadline, questionAbout, startAction } from './views/plan-wording.js'
 
@@ -25,7 +25,7 @@ import { planHeadline, questionAbout, startAction } from './views/plan-wording.j
  * The base class of commands that change passwords or copy keys. Such a command shows its plan, asks for
  * confirmation, shows progress, and ends with a verdict.
  */
-export abstract class ChangeCommand extends BaseCommand {
+export abstract class ChangeCommand extends FamilyCommand {
   #recorder: Recorder | null = null
   /** The families whose notification has been sent. */
   readonly #notified = new Set<string>()
@@ -123,7 +123,8 @@ export abstract class ChangeCommand extends BaseCommand {
     ending: Result | FailedResult,
     view: ResultView<Result>,
   ): void {
-    if (!this.#notified.has(ending.family)) this.outbox.send(resultNotice(ending, view), ending.family)
+    if (!this.#notified.has(ending.family))
+      this.outbox.send(resultNotice(ending, view), ending.family)
     this.#notified.add(ending.family)
   }
 

@@ -4,7 +4,7 @@ import type { ClusterRef } from '../core/model/cluster.js'
 import type { NamedClusters } from '../discovery/choose-clusters.js'
 import type { FamilyContext, OpenOptions } from '../family/context/family.js'
 import { hasSettingsFile, SETTINGS_FILE } from '../family/settings/settings-file.js'
-import { BaseCommand } from './base-command.js'
+import { FamilyCommand } from './family-command.js'
 import { clusterFlag, regionFlag } from './flags.js'
 
 /** The flags that choose clusters directly, without lockstep.yaml. */
@@ -35,7 +35,7 @@ export interface ClusterFlags {
 }
 
 /** The base class of commands that take either a family or clusters chosen by `clusterFlags`. */
-export abstract class ClustersCommand extends BaseCommand {
+export abstract class ClustersCommand extends FamilyCommand {
   /**
    * Opens the family. If `--cluster` or several profiles are given, or there is no lockstep.yaml to
    * use, it returns what is needed to find the clusters in AWS instead.

@@ -55,7 +55,9 @@ async function readFamilyNames(): Promise<readonly string[]> {
 function reportError(error: unknown, argv: readonly string[]): void {
   process.exitCode = exitCodeOf(error)
   if (argv.includes('--json'))
-    process.stdout.write(formatJson({ error: toErrorReport(error) }, commandsAsText(NO_GLOBAL_FLAGS)))
+    process.stdout.write(
+      formatJson({ error: toErrorReport(error) }, commandsAsText(NO_GLOBAL_FLAGS)),
+    )
   else process.stderr.write(formatForStream(process.stderr, renderError(error), NO_GLOBAL_FLAGS))
 }
 

@@ -1,21 +1,11 @@
-// The files that flags name for output: the logs of `--events` and `--transcript`, and `--out`.
-import { accessSync, closeSync, constants, openSync, writeFileSync } from 'node:fs'
+// Checks the file that `--out` names, and chooses its format.
+
+import { accessSync, constants } from 'node:fs'
 import { dirname, extname } from 'node:path'
 import { LockstepError } from '../core/errors/errors.js'
-import type { Io } from '../core/io/io.js'
 import { fileError, readText, requireReplaceable } from '../core/os/files.js'
 import { formatList } from '../core/text/format.js'
 import { parseJson } from '../core/text/json.js'
-
-/** An open log file, for `--events` or `--transcript`. */
-export interface LogFile {
-  /**
-   * Appends text. If a write fails, it warns once and drops all further text instead of throwing,
-   * because a full disk must not stop a password change.
-   */
-  append(text: string): void
-  close(): void
-}
 
 /** A form in which a command can print its result, or write it to `--out`. */
 export type Format = keyof typeof EXTENSIONS
@@ -31,34 +21,6 @@ const EXTENSIONS = {
 
 /** The element in which the page of a drill carries its record. No other page has a script. */
 const RECORD_ELEMENT = { start: '<script type="application/json">', end: '</script>' }
-
-/** `/dev/null`, or an inherited file descriptor such as the one that a shell passes for `>(jq)`. */
-const OWN_DESCRIPTOR = /^\/dev\/(null|fd\/\d+)$/
-
-/**
- * Opens a log file for appending. A new file gets mode 0600.
- * @throws {LockstepError} `FILE_UNUSABLE`
- */
-export async function openLogFile(path: string, io: Io): Promise<LogFile> {
-  // Under systemd, stdout and stderr are sockets, which can't be opened again by their paths.
-  if (path === '/dev/stdout' || path === '/dev/stderr') {
-    const stream = path === '/dev/stdout' ? process.stdout : process.stderr
-    return { append: (text) => stream.write(text), close() {} }
-  }
-  const fd = await openForAppending(path)
-  let hasFailed = false
-  return {
-    append(text) {
-      try {
-        if (!hasFailed) writeFileSync(fd, text)
-      } catch (error) {
-        hasFailed = true
-        io.report({ type: 'warning', message: fileError(error, 'write', path).text })
-      }
-    },
-    close: () => closeSync(fd),
-  }
-}
 
 /**
  * Returns the format that the extension of `--out` asks for.
@@ -109,15 +71,4 @@ export function extractRecordJson(text: string): object | null {
   const json = Object(parseJson(text) ?? parseJson(embedded?.split(RECORD_ELEMENT.end)[0] ?? ''))
   // No other output of lockstep has a `format`.
   return embedded !== undefined || 'format' in json ? json : null
-}
-
-async function openForAppending(path: string): Promise<number> {
-  const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW } = constants
-  try {
-    if (OWN_DESCRIPTOR.test(path)) return openSync(path, 'a')
-    await requireReplaceable(path)
-    return openSync(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW, 0o600)
-  } catch (error) {
-    throw fileError(error, 'write', path)
-  }
 }

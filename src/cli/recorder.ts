@@ -4,6 +4,7 @@ import { extname } from 'node:path'
 import { getOrCreate } from '../core/collections.js'
 import { catchExpected, EXIT, LockstepError, Message } from '../core/errors/errors.js'
 import { isoTime } from '../core/io/clock.js'
+import { rerunCommand } from '../core/io/io.js'
 import type { Skip } from '../core/model/skip.js'
 import { readText, writeFileAtomically } from '../core/os/files.js'
 import { formatJson } from '../core/text/printable.js'
@@ -22,11 +23,11 @@ import { readFamily } from '../family/regions/read-family.js'
 import type { CommandResult } from '../family/results/command-result.js'
 import { FailedResult, unchangedResult } from '../family/results/command-result.js'
 import type { ChangeFlags } from './flags.js'
-import { formatFromExtension, extractRecordJson, requireOutputPath } from './output-files.js'
+import { extractRecordJson, formatFromExtension, requireOutputPath } from './output-files.js'
 import { Progress } from './terminal/progress.js'
 import type { TerminalIo } from './terminal/terminal-io.js'
-import { renderIncidentPage } from './views/incident-page.js'
 import { renderError } from './views/errors.js'
+import { renderIncidentPage } from './views/incident-page.js'
 
 /** What the record says about the command that is running. */
 export interface RecordedCommand {
@@ -157,7 +158,9 @@ export class Recorder {
     })
     const conflict = conflicts.map(({ result }) => result).find((one) => typeof one === 'string')
     if (conflict === undefined) return
-    const command = this.io.rerun()?.withFlags({ out: await nextFileName(out, families.names) })
+    const command = rerunCommand(this.io)?.withFlags({
+      out: await nextFileName(out, families.names),
+    })
     const instruction = `Use another file for this outage${command ? ':' : '.'}`
     throw new LockstepError('FILE_UNUSABLE', conflict, { instruction, command })
   }

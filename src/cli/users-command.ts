@@ -80,7 +80,7 @@ export abstract class UsersCommand extends ClustersCommand {
     const otherFamilies = await (changesUser ? others : others.catch(() => []))
     const clones = await openClones(from, {
       skip: this.skip,
-      transcript: this.transcript,
+      transcript: this.logs.transcript,
       otherFamilies,
     })
     this.scopes = clones.clusters

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core'
 import { checkFamilies } from '../check/check-family.js'
-import { BaseCommand } from '../cli/base-command.js'
+import { FamilyCommand } from '../cli/family-command.js'
 import {
   familiesArg,
   ignoredAllFlag,
@@ -29,7 +29,7 @@ const EXIT_CODES = {
   unknown: EXIT.nothingChanged,
 }
 
-export default class Check extends BaseCommand {
+export default class Check extends FamilyCommand {
   static override summary = 'Check that each Region works, and would work alone.'
   static override description =
     "It logs in with the password that each Region's applications get, and compares the clusters' keys. It changes no HSM, and needs no admin's password. It exits with 0 if every Region is ready, with 6 if one isn't, and with 3 if it couldn't tell."
@@ -77,7 +77,8 @@ export default class Check extends BaseCommand {
     const table = renderCheck(report, flags.verbose)
     const { globalFlags } = this.io
     const documents = {
-      table: () => formatForStream({}, [`Checked ${formatMinute(report.checkedAt)}`, ...table], globalFlags),
+      table: () =>
+        formatForStream({}, [`Checked ${formatMinute(report.checkedAt)}`, ...table], globalFlags),
       json: () => formatJson(report, commandsAsText(globalFlags)),
       html: () => renderCheckPage(report, globalFlags),
       prometheus: () => renderPrometheus(report),

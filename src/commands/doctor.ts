@@ -1,4 +1,4 @@
-import { BaseCommand } from '../cli/base-command.js'
+import { FamilyCommand } from '../cli/family-command.js'
 import {
   familiesArg,
   ignoredAllFlag,
@@ -11,7 +11,7 @@ import { EXIT } from '../core/errors/errors.js'
 import { type Diagnosis, diagnoseFamilies, diagnoseHost } from '../doctor/diagnose.js'
 import { hasSettingsFile } from '../family/settings/settings-file.js'
 
-export default class Doctor extends BaseCommand {
+export default class Doctor extends FamilyCommand {
   static override summary = "Check this host's utility, routes and AWS access."
   static override description =
     'It also finds missing secrets. It logs in to no HSM, and changes nothing.'

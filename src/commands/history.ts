@@ -1,10 +1,10 @@
-import { BaseCommand } from '../cli/base-command.js'
+import { FamilyCommand } from '../cli/family-command.js'
 import { familyArg, settingsFlags, skipFlag, verboseFlag } from '../cli/flags.js'
 import { renderHistory } from '../cli/views/history.js'
 import { EXIT } from '../core/errors/errors.js'
 import { type HistoryReport, readHistory } from '../status/history-report.js'
 
-export default class ShowHistory extends BaseCommand {
+export default class ShowHistory extends FamilyCommand {
   static override summary = 'List rotations, rollbacks, failovers and failbacks.'
   static override description =
     'It shows who began each one, why, and how it ended, newest first. Add --verbose for whole ARNs.'

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core'
-import { BaseCommand } from '../cli/base-command.js'
 import { clusterFlags, searchRegionFlag } from '../cli/clusters-command.js'
+import { FamilyCommand } from '../cli/family-command.js'
 import { settingsFlags } from '../cli/flags.js'
 import { hasTerminal } from '../cli/terminal/prompts.js'
 import {
@@ -17,7 +17,7 @@ import { addFamily, fillInUsersStep } from '../init/add-family.js'
 import { requireKnownUsers, requireOwnStates } from '../init/check-new-family.js'
 import { prepareSecrets } from '../init/prepare-secrets.js'
 
-export default class Init extends BaseCommand {
+export default class Init extends FamilyCommand {
   static override summary = 'Write a family to lockstep.yaml, and create its secrets.'
   static override description =
     `A cluster and its clones are a family. If lockstep.yaml exists, the new family is added to it. If you have several groups of clones, choose one with --cluster.

@@ -1,4 +1,4 @@
-import { BaseCommand } from '../cli/base-command.js'
+import { FamilyCommand } from '../cli/family-command.js'
 import { familiesArg, ignoredAllFlag, settingsFlags, skipFlag, verboseFlag } from '../cli/flags.js'
 import { renderError } from '../cli/views/errors.js'
 import { renderStatus } from '../cli/views/status.js'
@@ -6,7 +6,7 @@ import { EXIT, exitCodeOf } from '../core/errors/errors.js'
 import type { StatusReport } from '../status/status-report.js'
 import { readStatusReport } from '../status/status-report.js'
 
-export default class ShowStatus extends BaseCommand {
+export default class ShowStatus extends FamilyCommand {
   static override summary = 'Show which password each Region has, and what to do next.'
   static override description = 'It shows what lockstep has recorded, without logging in to an HSM.'
   static override examples = ['lockstep status', 'lockstep status payments --json']

@@ -189,7 +189,9 @@ export class HsmTestbed implements Testbed {
     }
     // An HSM that is joining or degraded keeps its copy, and a command without an answer may arrive later.
     for (const cluster of this.clusters)
-      doubts.push(...inactiveHsms(cluster, Skip.NOTHING).map((hsm) => inactiveHsmError(cluster, hsm)))
+      doubts.push(
+        ...inactiveHsms(cluster, Skip.NOTHING).map((hsm) => inactiveHsmError(cluster, hsm)),
+      )
     if (cause?.code === 'HSM_UNREACHABLE') doubts.push(cause)
 
     const [doubt] = doubts

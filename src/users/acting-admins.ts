@@ -86,7 +86,8 @@ export class ActingAdmins {
 
   /** @throws {LockstepError} `USER_NOT_ROTATABLE` for AWS's own users, and for the acting admin */
   requireOrdinaryUser(user: HsmUserRef, listings: readonly UserListing[]): void {
-    if (isReservedUser(user)) throw new LockstepError('USER_NOT_ROTATABLE', `AWS manages ${user.name}`)
+    if (isReservedUser(user))
+      throw new LockstepError('USER_NOT_ROTATABLE', `AWS manages ${user.name}`)
     if (!listings.some(({ target }) => sameName(this.clusterOf(target).admin.name, user.name)))
       return
     throw new LockstepError(

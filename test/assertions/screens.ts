@@ -8,6 +8,7 @@ import { formatCommand, isCommand, LockstepCommand } from '../../src/core/errors
 import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import type { Step } from '../../src/core/errors/step.js'
 import { stepLines } from '../../src/core/errors/step.js'
+import type { RerunResult } from '../../src/core/io/io.js'
 import { projectPath } from '../harness/project.js'
 
 /** Returns a screen as a pipe gets it. */
@@ -42,8 +43,8 @@ export function stepText(step: Step | null | undefined): string {
 }
 
 /** Stands for `Io.rerun` outside the real program. It prints as `lockstep again`. */
-export function again(added: FlagValues = {}): LockstepCommand {
-  return new LockstepCommand('again' as CommandName, added)
+export function again(added: FlagValues = {}): Extract<RerunResult, { type: 'command' }> {
+  return { type: 'command', command: new LockstepCommand('again' as CommandName, added) }
 }
 
 /**

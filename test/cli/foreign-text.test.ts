@@ -134,7 +134,11 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
     const error = awsError(new Error(hostile.replaceAll('\n', ' '.repeat(70))), 'Put', {
       region: US,
     })
-    const screen = formatForStream({ isTTY: true, columns: 40 }, renderError(error), NO_GLOBAL_FLAGS)
+    const screen = formatForStream(
+      { isTTY: true, columns: 40 },
+      renderError(error),
+      NO_GLOBAL_FLAGS,
+    )
     expectHarmless(screen)
     for (const line of screen.split('\n').slice(1, -2)) expect(line).toMatch(/^ {2}\| /)
   })

@@ -169,7 +169,7 @@ function toCommandLine(
 
   const command = COMMANDS[name]
   const base: CommandLine | undefined =
-    name === again().name ? last : command && { command, skip: [] }
+    name === again().command.name ? last : command && { command, skip: [] }
   const adminPasswords = valuesOf('admin-password')
   // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error
   // names.

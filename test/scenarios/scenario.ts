@@ -84,7 +84,9 @@ export class Scenario {
         // A job takes none of the flags with which a person decides, and no run gets a second
         // --retry.
         family.io.rerun = (added) =>
-          line.command === 'job' || (line.retry && added?.['retry']) ? null : again(added)
+          line.command === 'job' || (line.retry && added?.['retry'])
+            ? { type: 'rejected' }
+            : again(added)
         const result = await runCommand(this, family, line, plans).catch((error: Error) => error)
         if (process.state === 'killed') return result
         log.add(`run ${process.pid} ends: ${formatResult(result)}`)

@@ -235,7 +235,9 @@ class Person {
       },
       askYesNo: async () => false,
       rerun: (added: FlagValues = {}) =>
-        added['retry'] ? null : new LockstepCommand(name, { ...flags, ...added }),
+        added['retry']
+          ? { type: 'rejected' }
+          : { type: 'command', command: new LockstepCommand(name, { ...flags, ...added }) },
     }
   }
 

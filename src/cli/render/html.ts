@@ -97,7 +97,10 @@ export function section(
 }
 
 /** Draws the blocks of a screen for a page. */
-export function toHtml(blocks: readonly (Block | Markup)[], globalFlags = NO_GLOBAL_FLAGS): Content {
+export function toHtml(
+  blocks: readonly (Block | Markup)[],
+  globalFlags = NO_GLOBAL_FLAGS,
+): Content {
   return blocks.map((block) => drawBlock(block, globalFlags))
 }
 

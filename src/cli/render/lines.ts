@@ -26,7 +26,11 @@ interface Canvas {
 const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\S)+/g
 
 /** Returns the text to write to a stream, in which each line ends with a newline. */
-export function formatForStream(stream: Stream, blocks: readonly Block[], globalFlags: GlobalFlags): string {
+export function formatForStream(
+  stream: Stream,
+  blocks: readonly Block[],
+  globalFlags: GlobalFlags,
+): string {
   return drawLines(blocks, globalFlags, stream)
     .map((line) => `${line}\n`)
     .join('')

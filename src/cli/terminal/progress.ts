@@ -322,7 +322,11 @@ export class Progress {
   #linesOfTargets(): Block[] {
     return [...this.#targets.values()].map(
       (event) =>
-        new Marked(RESULTS[event.type].tone, this.prefix + this.#describe(event), quotationsOf(event)),
+        new Marked(
+          RESULTS[event.type].tone,
+          this.prefix + this.#describe(event),
+          quotationsOf(event),
+        ),
     )
   }
 

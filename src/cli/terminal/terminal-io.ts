@@ -1,7 +1,7 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
 import { LockstepError, Message } from '../../core/errors/errors.js'
 import { NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
-import type { Io, RunEvent, AskSecretOptions } from '../../core/io/io.js'
+import type { AskSecretOptions, Io, RunEvent } from '../../core/io/io.js'
 import { printable } from '../../core/text/printable.js'
 import type { Secret } from '../../core/text/secret.js'
 import type { PlanSummary } from '../../rotation/model/change.js'
@@ -54,7 +54,7 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
 
   constructor(
     readonly signal: AbortSignal,
-    readonly rerun: NonNullable<Io['rerun']> = () => undefined,
+    readonly rerun: NonNullable<Io['rerun']> = () => ({ type: 'hidden' }),
   ) {
     super()
     // Every HSM session and AWS call listens to this signal, so lift Node's limit on listeners.

@@ -10,7 +10,7 @@ import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, problem, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { cellOf, paint, timeText } from '../render/style.js'
-import { renderHiddenNotesHint, listProblems, problemsOf } from './findings.js'
+import { listProblems, problemsOf, renderHiddenNotesHint } from './findings.js'
 import { describePasswordAge, renderOutage } from './status.js'
 import { lastStep, renderSteps } from './step.js'
 

@@ -105,7 +105,12 @@ export function resultNotice<Result extends CommandResult>(
 /** Builds the notification for an error that a run has thrown. */
 export function failureNotice(error: unknown): NoticeView {
   const wasTakenOver = error instanceof LeaseLostError
-  return { outcome: 'failed', code: toErrorReport(error).code, lines: renderError(error), wasTakenOver }
+  return {
+    outcome: 'failed',
+    code: toErrorReport(error).code,
+    lines: renderError(error),
+    wasTakenOver,
+  }
 }
 
 /** Tells whether there is more to show than the plan, which the operator has just seen. */

@@ -140,7 +140,10 @@ export function renderOutage(outage: OutageStatus | null): Marked[] {
   const { at, by, lost, reason, answering } = outage
   // Cut to the minute, so that the families of one failover share this line.
   const when = timeText(`${at.slice(0, 16)}Z`)
-  const text = joinText([`${formatList(lost)}: declared lost `, when, ` by ${shortCallerName(by)}`], '')
+  const text = joinText(
+    [`${formatList(lost)}: declared lost `, when, ` by ${shortCallerName(by)}`],
+    '',
+  )
   const details = answering.length > 0 ? [`AWS answers again in ${formatList(answering)}.`] : []
   return [
     new Marked('warning', text, [

@@ -1,12 +1,12 @@
-import { BaseCommand } from '../../cli/base-command.js'
 import { clusterFlags, searchRegionFlag } from '../../cli/clusters-command.js'
+import { FamilyCommand } from '../../cli/family-command.js'
 import { verboseFlag } from '../../cli/flags.js'
 import { clustersJson, renderClusters } from '../../cli/views/clusters.js'
 import { catchExpected, EXIT, LockstepError } from '../../core/errors/errors.js'
 import { tryOrNull } from '../../core/try-or-null.js'
 import { searchProfiles } from '../../discovery/discover.js'
 
-export default class ClustersList extends BaseCommand {
+export default class ClustersList extends FamilyCommand {
   static override summary = 'Find your clusters and their clones.'
   static override description = "Searches all enabled Regions. Exits with 6 if some don't answer."
   static override examples = [

@@ -1,9 +1,9 @@
-import { BaseCommand } from '../../cli/base-command.js'
+import { FamilyCommand } from '../../cli/family-command.js'
 import { familiesArg, ignoredAllFlag, outFlag, settingsFlags } from '../../cli/flags.js'
 import { renderRunbookPage } from '../../cli/views/runbook-page.js'
 import { buildRunbook } from '../../dr/runbook.js'
 
-export default class Runbook extends BaseCommand {
+export default class Runbook extends FamilyCommand {
   static override summary = 'Write the runbook for an outage, to keep or to print.'
   static override description =
     "Its first page has every command of an outage, for all families at once. It has no password. Print it, or keep it where an outage can't reach it."

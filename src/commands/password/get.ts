@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core'
-import { BaseCommand } from '../../cli/base-command.js'
+import { FamilyCommand } from '../../cli/family-command.js'
 import { familyArg, regionFlag, settingsFlags, timeFlag } from '../../cli/flags.js'
 import { Headline } from '../../cli/render/blocks.js'
 import { formatUser } from '../../core/model/hsm-user.js'
@@ -10,7 +10,7 @@ import {
   parsePasswordSink,
 } from '../../password-delivery/get-password.js'
 
-export default class GetPassword extends BaseCommand {
+export default class GetPassword extends FamilyCommand {
   static override summary = "Write a user's password to a file or a command."
   static override description =
     "You get the password that applications in one Region should use. It's never printed. In a hook, you get the password that is being set."

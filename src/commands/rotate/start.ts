@@ -10,8 +10,9 @@ import {
 } from '../../cli/flags.js'
 import { hasTerminal } from '../../cli/terminal/prompts.js'
 import { changeView } from '../../cli/views/change-result.js'
-import type { FlagValues, LockstepCommand } from '../../core/errors/command.js'
+import type { FlagValues } from '../../core/errors/command.js'
 import { LockstepError } from '../../core/errors/errors.js'
+import type { RerunResult } from '../../core/io/io.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
 import type { ChangeResult } from '../../rotation/model/change.js'
@@ -77,12 +78,12 @@ export default class Start extends ChangeCommand {
     )
   }
 
-  protected override rerun(added: FlagValues = {}): LockstepCommand | null | undefined {
+  protected override rerun(added: FlagValues = {}): RerunResult {
     const { all, due } = this.#flags ?? {}
     const refused = due ? NOT_FOR_JOBS : FOR_ONE_ROTATION
-    if ((all || due) && refused.some((name) => name in added)) return null
+    if ((all || due) && refused.some((name) => name in added)) return { type: 'rejected' }
     // With `--all`, it would also rotate the families that have just been rotated.
-    return all ? undefined : super.rerun(added)
+    return all ? { type: 'hidden' } : super.rerun(added)
   }
 
   async #rotateAll(

@@ -36,12 +36,18 @@ export interface Io {
   flush?(): Promise<void>
   /**
    * Returns this run's own command with these flags added, and without `--yes` and `--retry`. A flag
-   * whose value is false is removed.
-   * @returns null if the command doesn't accept the flags or has just had its `--retry`, or
-   *   undefined if the command must not be shown
+   * whose value is false is removed. If this method is missing, the command counts as `hidden`.
    */
-  rerun?(added?: FlagValues): LockstepCommand | null | undefined
+  rerun?(added?: FlagValues): RerunResult
 }
+
+/** The result of `Io.rerun`. */
+export type RerunResult =
+  | { readonly type: 'command'; readonly command: LockstepCommand }
+  /** The command doesn't accept the added flags, or this run has had its one `--retry`. */
+  | { readonly type: 'rejected' }
+  /** The flags would work, but the command line isn't safe to print or to paste. */
+  | { readonly type: 'hidden' }
 
 /** Options for `Io.askSecret`. */
 export interface AskSecretOptions {
@@ -59,10 +65,16 @@ export interface AskSecretOptions {
  * @param purpose the start of the sentence, for example `Go on without hsm-343golkf4hq`
  */
 export function rerunStep(io: Io, purpose: string, added?: FlagValues): Step | null {
-  const command = io.rerun?.(added)
-  if (command) return { instruction: `${purpose}:`, command }
-  if (command === null || added === undefined) return null
+  const rerun = io.rerun?.(added) ?? { type: 'hidden' }
+  if (rerun.type === 'command') return { instruction: `${purpose}:`, command: rerun.command }
+  if (rerun.type === 'rejected' || added === undefined) return null
   return { instruction: `${purpose}: add ${formatFlags(added).join(' ')}.` }
+}
+
+/** Returns this run's own command for a step, or undefined if `Io.rerun` gives none. */
+export function rerunCommand(io: Io): LockstepCommand | undefined {
+  const rerun = io.rerun?.()
+  return rerun?.type === 'command' ? rerun.command : undefined
 }
 
 /** Asks a question that `--yes` doesn't answer. Without a terminal, the answer is no. */

@@ -18,7 +18,10 @@ export async function withReprompt<T>(
     try {
       return await work(typos.at(-1) ?? null)
     } catch (error) {
-      if (!(error instanceof MistypedPasswordError) || typos.some(({ code }) => code === error.code))
+      if (
+        !(error instanceof MistypedPasswordError) ||
+        typos.some(({ code }) => code === error.code)
+      )
         throw error
       typos.push(error)
       const message = error.text.withDetails(

@@ -8,7 +8,7 @@ import type { CommandName, FamilyCommandName, FlagsOf } from '../../core/errors/
 import { LockstepCommand } from '../../core/errors/command.js'
 import { hasCode, LockstepError, Message, Quotation } from '../../core/errors/errors.js'
 import type { GlobalFlags } from '../../core/errors/global-flags.js'
-import { toEnvVariables, NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS, toEnvVariables } from '../../core/errors/global-flags.js'
 import type { ClusterId, RegionName } from '../../core/ids.js'
 import { type Clock, systemClock } from '../../core/io/clock.js'
 import { type GuardedIo, withInterruptGuard } from '../../core/io/interrupt-guard.js'

@@ -4,7 +4,7 @@
 
 import type { LockstepError } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
-import type { Io } from '../../core/io/io.js'
+import { type Io, rerunCommand } from '../../core/io/io.js'
 import {
   findUser,
   type HsmUserRef,
@@ -143,7 +143,7 @@ export function stepAfterFailedWrite(
   // An application that has another password locks the user again, so the login after a write fails.
   const isInUse = code === 'USER_LOGGED_IN' || code === 'LOGIN_REFUSED'
   const cause = isInUse ? `Stop whatever logs in as ${user.name}` : 'Remove the cause'
-  const command = io.rerun?.()?.withFlags({ to: left })
+  const command = rerunCommand(io)?.withFlags({ to: left })
   if (command) return { instruction: `${cause}, and then finish:`, command }
   return { instruction: `${cause}, and then run your command again, with --to ${left.join()}.` }
 }

@@ -12,8 +12,8 @@ import { parseClusterRef } from '../../core/model/cluster.js'
 import { type HsmUserRef, sameName, userName } from '../../core/model/hsm-user.js'
 import {
   CREDENTIAL_KEYS,
-  requireValidNewPassword,
   requireValidHsmPassword,
+  requireValidNewPassword,
   withoutUserName,
 } from '../../core/model/password.js'
 import { decodeText, othersMay, readText, resolvePath } from '../../core/os/files.js'

@@ -4,7 +4,12 @@
 import * as z from 'zod'
 import { type ClusterId, isRegionName, type RegionName } from '../../core/ids.js'
 import { parseClusterRef } from '../../core/model/cluster.js'
-import { type HsmUserRef, isReservedUser, isUserName, parseUserRef } from '../../core/model/hsm-user.js'
+import {
+  type HsmUserRef,
+  isReservedUser,
+  isUserName,
+  parseUserRef,
+} from '../../core/model/hsm-user.js'
 import { UTILITIES } from '../../core/model/utility.js'
 import { PASSWORD_SOURCE, SOURCE_FORMS } from './password-source.js'
 

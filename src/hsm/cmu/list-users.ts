@@ -25,7 +25,9 @@ export function parseListUsers(verbatim: string, server: ServerName): HsmUser[] 
   const lines = sectionOf(verbatim, server)
   if (lines.length === 0) return null
   const users = lines.filter(isUserRow).map(parseRow)
-  const announced = matchLines(stripControlCodes(lines.join('\n')), COUNT).map(([, count]) => Number(count))
+  const announced = matchLines(stripControlCodes(lines.join('\n')), COUNT).map(([, count]) =>
+    Number(count),
+  )
   if (announced.length !== 1 || announced[0] !== users.length) {
     throw new UnexpectedOutputError(
       `listUsers shows ${users.length} users, but its total is different or missing`,

@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileError } from '../../core/os/files.js'
-import { UnexpectedOutputError } from '../api/hsm-client.js'
 import { tryOrNull } from '../../core/try-or-null.js'
+import { UnexpectedOutputError } from '../api/hsm-client.js'
 
 /**
  * The private temporary folder in which one session's utility runs. It holds the client config, the

@@ -1,0 +1,64 @@
+import { envVariableOf, mapGlobalFlags } from '../core/errors/global-flags.js'
+import type { RegionName } from '../core/ids.js'
+import type { Io } from '../core/io/io.js'
+import { Families } from '../family/context/families.js'
+import { type FamilyContext, type OpenOptions, openFamily } from '../family/context/family.js'
+import { localSettingsOf } from '../family/settings/settings.js'
+import { readSettingsFile, type SettingsFile } from '../family/settings/settings-file.js'
+import { BaseCommand } from './base-command.js'
+
+/** The base class of commands that read lockstep.yaml, and open the families in it. */
+export abstract class FamilyCommand extends BaseCommand {
+  #settingsFile: Promise<SettingsFile> | undefined
+
+  /** Reads lockstep.yaml, or the file of `--file`. Later calls return the same result. */
+  protected readSettings(): Promise<SettingsFile> {
+    this.#settingsFile ??= readSettingsFile(this.io.globalFlags.file)
+    return this.#settingsFile
+  }
+
+  /**
+   * Opens the named families, or all families if none is named. If there are several, each line of
+   * progress includes its family's name.
+   * @param lost the Regions of `--lost`, which are skipped like those of `--skip`
+   */
+  protected async openFamilies(
+    named: readonly string[] = [],
+    optionsOf = (_name: string): OpenOptions => ({}),
+    lost: readonly RegionName[] = [],
+  ): Promise<Families> {
+    const all = (await this.readSettings()).names
+    const names = named.length > 0 ? [...new Set(named)] : all
+    const isWholeFile = all.length > 1 && all.every((name) => names.includes(name))
+    const skip = this.skip.withRegions(lost)
+    const families = await Families.open(
+      names,
+      (name, shared) => {
+        const io = names.length > 1 ? this.io.forFamily(name) : this.io
+        return this.openFamily(name, { ...optionsOf(name), ...shared, isWholeFile }, io)
+      },
+      skip,
+    )
+    this.scopes = families.opened
+      .flatMap(({ settings }) => localSettingsOf(settings))
+      .filter(({ region }) => !skip.regions.includes(region))
+    return families
+  }
+
+  /** Opens the named family. The name may be left out if the settings have only one family. */
+  protected async openFamily(
+    name?: string,
+    options?: OpenOptions,
+    io: Io = this.io,
+  ): Promise<FamilyContext> {
+    const settings = (await this.readSettings()).family(name)
+    const { aws } = this
+    const { transcript } = this.logs
+    // In a hook, the flags default to those of the hook's run.
+    const globalFlags = mapGlobalFlags(
+      (name) => this.io.globalFlags[name] ?? process.env[envVariableOf(name)],
+    )
+    const shared = { ...globalFlags, transcript, services: { aws } }
+    return openFamily(settings, io, { ...shared, ...options })
+  }
+}
