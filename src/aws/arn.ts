@@ -3,7 +3,7 @@ import type { RegionName } from '../core/ids.js'
 /** The parts of `arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE` that lockstep needs. */
 interface Arn {
   readonly partition: string
-  /** Empty for a global service, such as IAM. */
+  /** The resource's Region. Empty for a global service, such as IAM. */
   readonly region: RegionName
   readonly account: string
   readonly resource: string
@@ -21,7 +21,10 @@ export function accountOf(text: string | undefined): string | null {
   return parseArn(text)?.account || null
 }
 
-/** Tells whether a caller has assumed this role. A session's ARN lacks the role's path. */
+/**
+ * Tells whether a caller has assumed this role. Only the account and the role's name are compared,
+ * because a session's ARN lacks the role's path.
+ */
 export function isSessionOf(roleArn: string, callerArn: string): boolean {
   return callerArn.includes(
     `:sts::${accountOf(roleArn)}:assumed-role/${roleArn.split('/').at(-1)}/`,

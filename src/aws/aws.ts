@@ -30,9 +30,14 @@ export interface AwsScope extends Identity {
 export interface Aws {
   /** The lost Regions that haven't answered in time, and that this command no longer waits for. */
   readonly timedOutRegions: Set<RegionName>
-  /** @param retries false for a call that must not be repeated, whatever the profile says */
+  /**
+   * Signs in, and returns a CloudHSM client for the scope's Region.
+   * @param options.retries false for a call that must not be repeated, whatever the profile says
+   */
   cloudHsm(scope: AwsScope, options?: { retries: boolean }): Promise<CloudHSMV2Client>
+  /** Signs in, and returns a Secrets Manager client for the scope's Region. */
   secretsManager(scope: AwsScope): Promise<SecretsManagerClient>
+  /** Signs in, and returns an SNS client for the scope's Region. */
   sns(scope: AwsScope): Promise<SNSClient>
   /**
    * Returns the ARN of the signed-in identity.
@@ -57,12 +62,13 @@ export interface Aws {
    */
   variablesForHook(scope: AwsScope): Promise<NodeJS.ProcessEnv>
   /**
-   * Signs in again if the credentials last less than 30 minutes.
-   * @returns the milliseconds that are left if that brings no new ones, and otherwise Infinity
+   * Signs in again if the credentials expire within 30 minutes.
+   * @returns Infinity, unless the sign-in returned the same credentials again. In that case, the
+   *   milliseconds until they expire.
    * @throws {LockstepError} one of the `AWS_` codes. The earlier credentials then stay in use.
    */
   renewCredentials(scope: AwsScope): Promise<number>
-  /** Runs `work`, and meanwhile lets no interruption cut a slow request short. */
+  /** Runs `work`. Until it ends, an interruption such as Ctrl-C doesn't abort slow requests. */
   uninterrupted<T>(work: () => Promise<T>): Promise<T>
 }
 
@@ -79,7 +85,9 @@ export function findCaller(aws: Aws, scope: AwsScope): Promise<string> {
   return aws.fetchCallerArn(scope).catch(() => 'unknown')
 }
 
-/** Works like `findCaller`, but returns the person or job that assumes the scope's role. */
+/**
+ * Returns the ARN of the person or job that assumes the scope's role, or `unknown` on any error.
+ */
 export function findCallerBehindRole(aws: Aws, scope: AwsScope): Promise<string> {
   return findCaller(aws, { ...scope, roleArn: undefined })
 }
@@ -100,15 +108,18 @@ export function findCallers(
   )
 }
 
-/** Returns who acts, for the history: the caller's ARN, followed by the role that it has assumed. */
+/**
+ * Returns who acts, for the history: the caller's ARN, followed by the role that it has assumed.
+ */
 export async function describeCaller(aws: Aws, scope: AwsScope): Promise<string> {
   const caller = await findCallerBehindRole(aws, scope)
   return scope.roleArn === undefined ? caller : `${caller} as ${scope.roleArn}`
 }
 
 /**
- * Returns a value for which AWS has a list of names, such as a state or a Region. Any name passes,
- * since AWS adds new ones, but other text becomes `unknown`, because screens show these values.
+ * Returns an ID or an enum value from AWS, such as a state or a Region, in a form that is safe to
+ * print. Anything that looks like a name is unchanged, since AWS adds new values. Other text
+ * becomes `unknown`.
  */
 export function sanitizeAwsName<Text extends string | undefined>(text: Text): Text | 'unknown' {
   return text === undefined || /^[\w.-]{0,64}$/.test(text) ? text : 'unknown'

@@ -27,11 +27,11 @@ export interface Backup {
   readonly clusterId: string | null
   /** The Region that the backup was copied from. Null unless it's a copy. */
   readonly sourceRegion: string | null
-  /** A cluster can be created only from a backup that is `READY`. */
+  /** The backup's state. A cluster can be created only from a backup that is `READY`. */
   readonly state: string
-  /** UTC, ISO 8601. A copy has the time of its original. */
+  /** When the backup was made, in UTC and ISO 8601. A copy has the time of its original. */
   readonly createdAt: string | null
-  /** `hsmType` and `mode` are needed to create a cluster from the backup. */
+  /** The HSM type. It's needed to create a cluster from the backup, and so is `mode`. */
   readonly hsmType?: string | undefined
   readonly mode?: string | undefined
 }
@@ -40,7 +40,7 @@ export interface Backup {
  * Parsed certificates, by PEM. Parsing is slow, and the same certificates recur, because each
  * family's listing includes the clusters of all other families.
  */
-const certificates = new Map<string, ReturnType<typeof readCertificate>>()
+const certificateCache = new Map<string, ReturnType<typeof parseCertificate>>()
 
 /**
  * Lists a Region's clusters, without those that AWS has deleted or is deleting.
@@ -81,7 +81,7 @@ export async function describeBackups(aws: Aws, scope: AwsScope): Promise<Backup
     for (const isShared of [false, true]) {
       const request = isShared ? { Shared: true } : {}
       for await (const { Backups = [] } of paginateDescribeBackups({ client }, request))
-        backups.push(...Backups.map((listed) => toBackup(listed, scope.region, isShared)))
+        backups.push(...Backups.map((awsBackup) => toBackup(awsBackup, scope.region, isShared)))
     }
     return distinctBy(backups, ({ backupId }) => backupId)
   } catch (error) {
@@ -89,54 +89,60 @@ export async function describeBackups(aws: Aws, scope: AwsScope): Promise<Backup
   }
 }
 
-/** The limit in AWS's API reference. */
+/** The maximum length of a `StateMessage`, according to AWS's API reference. */
 const MAX_STATE_MESSAGE_LENGTH = 300
 
-/** Converts AWS's description. Accepts any state, mode and HSM type, since AWS adds new ones. */
-function toCluster(listed: AwsCluster, scope: AwsScope): Cluster {
-  const hsms = (listed.Hsms ?? []).map(toHsm).sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1))
-  const pem = listed.Certificates?.ClusterCertificate ?? ''
-  const leaving = hsms.filter(({ state }) => state === 'DELETE_IN_PROGRESS')
-  const name = listed.TagList?.find(({ Key }) => Key === 'Name')?.Value ?? ''
+/**
+ * Converts a cluster from `DescribeClusters` into a `Cluster`. Accepts any state, mode and HSM
+ * type, since AWS adds new ones.
+ */
+function toCluster(awsCluster: AwsCluster, scope: AwsScope): Cluster {
+  const hsms = (awsCluster.Hsms ?? []).map(toHsm).sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1))
+  const pem = awsCluster.Certificates?.ClusterCertificate ?? ''
+  const leavingHsms = hsms.filter(({ state }) => state === 'DELETE_IN_PROGRESS')
+  const name = awsCluster.TagList?.find(({ Key }) => Key === 'Name')?.Value ?? ''
   return {
-    clusterId: requireForm(listed.ClusterId, isClusterId, 'ClusterId'),
+    clusterId: requireValid(awsCluster.ClusterId, isClusterId, 'ClusterId'),
     region: scope.region,
     profile: scope.profile ?? null,
     ...(scope.roleArn && { roleArn: scope.roleArn }),
-    ...readResourceState(listed),
-    hsmType: sanitizeAwsName(listed.HsmType) ?? 'unknown',
-    hsmTypeRollbackExpiration: listed.HsmTypeRollbackExpiration?.toJSON() ?? null,
-    mode: sanitizeAwsName(listed.Mode) ?? null,
+    ...toResourceState(awsCluster),
+    hsmType: sanitizeAwsName(awsCluster.HsmType) ?? 'unknown',
+    hsmTypeRollbackExpiration: awsCluster.HsmTypeRollbackExpiration?.toJSON() ?? null,
+    mode: sanitizeAwsName(awsCluster.Mode) ?? null,
     // The API accepts a backup's ARN, and might return one.
-    sourceBackupId: sanitizeAwsName(listed.SourceBackupId?.split('backup/').at(-1)) || null,
-    ...getOrCreate(certificates, pem, () => readCertificate(pem)),
-    ...(listed.SubnetMapping && {
-      zones: Object.keys(listed.SubnetMapping).map(sanitizeAwsName).sort(),
+    sourceBackupId: sanitizeAwsName(awsCluster.SourceBackupId?.split('backup/').at(-1)) || null,
+    ...getOrCreate(certificateCache, pem, () => parseCertificate(pem)),
+    ...(awsCluster.SubnetMapping && {
+      zones: Object.keys(awsCluster.SubnetMapping).map(sanitizeAwsName).sort(),
     }),
-    ...(listed.SecurityGroup && { securityGroup: sanitizeAwsName(listed.SecurityGroup) }),
+    ...(awsCluster.SecurityGroup && { securityGroup: sanitizeAwsName(awsCluster.SecurityGroup) }),
     ...(/^[a-z][\w-]{0,63}$/i.test(name) && { nameTag: name }),
     hsms: hsms.filter((hsm) => !isDeleted(hsm)),
-    ...(leaving.length > 0 && { leavingHsmIds: leaving.map(({ hsmId }) => hsmId) }),
+    ...(leavingHsms.length > 0 && { leavingHsmIds: leavingHsms.map(({ hsmId }) => hsmId) }),
   }
 }
 
-/** A cluster or an HSM that is being deleted counts too, because it can't come back. */
+/**
+ * Tells whether a cluster or an HSM is deleted. One that is being deleted counts too, because it
+ * can't come back.
+ */
 function isDeleted({ state }: Cluster | Hsm): boolean {
   return state === 'DELETED' || state === 'DELETE_IN_PROGRESS'
 }
 
-function toHsm(listed: AwsHsm): Hsm {
+function toHsm(awsHsm: AwsHsm): Hsm {
   return {
-    hsmId: requireForm(listed.HsmId, isHsmId, 'HsmId'),
-    hsmType: sanitizeAwsName(listed.HsmType) ?? null,
-    eniIp: readAddress(listed.EniIp),
-    eniIpV6: readAddress(listed.EniIpV6),
-    availabilityZone: sanitizeAwsName(listed.AvailabilityZone) ?? null,
-    ...readResourceState(listed),
+    hsmId: requireValid(awsHsm.HsmId, isHsmId, 'HsmId'),
+    hsmType: sanitizeAwsName(awsHsm.HsmType) ?? null,
+    eniIp: parseAddress(awsHsm.EniIp),
+    eniIpV6: parseAddress(awsHsm.EniIpV6),
+    availabilityZone: sanitizeAwsName(awsHsm.AvailabilityZone) ?? null,
+    ...toResourceState(awsHsm),
   }
 }
 
-function readResourceState({
+function toResourceState({
   State,
   StateMessage,
 }: AwsCluster | AwsHsm): Pick<Hsm, 'state' | 'stateMessage'> {
@@ -145,40 +151,42 @@ function readResourceState({
   return { state, stateMessage: sanitizeUntrusted(StateMessage, MAX_STATE_MESSAGE_LENGTH) }
 }
 
-function toBackup(listed: AwsBackup, region: RegionName, isShared: boolean): Backup {
+function toBackup(awsBackup: AwsBackup, region: RegionName, isShared: boolean): Backup {
   return {
-    backupId: sanitizeAwsName(listed.BackupId) ?? '',
+    backupId: sanitizeAwsName(awsBackup.BackupId) ?? '',
     region,
     isShared,
-    account: accountOf(listed.BackupArn),
+    account: accountOf(awsBackup.BackupArn),
     // A copy may name the cluster in either field.
-    clusterId: sanitizeAwsName(listed.SourceCluster) || sanitizeAwsName(listed.ClusterId) || null,
-    sourceRegion: sanitizeAwsName(listed.SourceRegion) || null,
-    state: sanitizeAwsName(listed.BackupState) ?? 'UNKNOWN',
-    createdAt: listed.CreateTimestamp?.toJSON() ?? null,
-    hsmType: sanitizeAwsName(listed.HsmType),
-    mode: sanitizeAwsName(listed.Mode),
+    clusterId:
+      sanitizeAwsName(awsBackup.SourceCluster) || sanitizeAwsName(awsBackup.ClusterId) || null,
+    sourceRegion: sanitizeAwsName(awsBackup.SourceRegion) || null,
+    state: sanitizeAwsName(awsBackup.BackupState) ?? 'UNKNOWN',
+    createdAt: awsBackup.CreateTimestamp?.toJSON() ?? null,
+    hsmType: sanitizeAwsName(awsBackup.HsmType),
+    mode: sanitizeAwsName(awsBackup.Mode),
   }
 }
 
 /**
- * Computes the fingerprint from the DER bytes, so that whitespace in the PEM doesn't matter. The
- * fingerprint is null if the certificate is missing or unreadable.
+ * Returns a certificate with its fingerprint, which is computed from the DER bytes so that
+ * whitespace in the PEM doesn't matter. The fingerprint is null if the certificate is missing or
+ * unreadable.
  */
-function readCertificate(pem: string): Pick<Cluster, 'certificate' | 'certificateFingerprint'> {
+function parseCertificate(pem: string): Pick<Cluster, 'certificate' | 'certificateFingerprint'> {
   const parsed = pem === '' ? null : tryOrNull(() => new X509Certificate(pem))
   if (parsed === null) return { certificateFingerprint: null }
   return { certificateFingerprint: sha256Hex(parsed.raw), certificate: pem }
 }
 
 /** Validates an address and normalizes its spelling, because addresses are compared as text. */
-function readAddress(text: string | undefined): EniIp | null {
+function parseAddress(text: string | undefined): EniIp | null {
   if (!text) return null
-  return requireForm(normalizeAddress(text), (ip): ip is EniIp => isIP(ip) !== 0, 'address')
+  return requireValid(normalizeAddress(text), (ip): ip is EniIp => isIP(ip) !== 0, 'address')
 }
 
 /** Validates an ID or address from AWS, because it will be used in command arguments and files. */
-function requireForm<Valid extends string>(
+function requireValid<Valid extends string>(
   text: string | undefined,
   isValid: (text: string) => text is Valid,
   field: string,

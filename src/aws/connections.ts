@@ -19,7 +19,7 @@ const ATTEMPTS = 3
  */
 export class AwsConnections {
   readonly #handlers = new Map<string, Promise<HttpHandler>>()
-  readonly #waits = new Set<string>()
+  readonly #reportedWaits = new Set<string>()
   /**
    * For each service and Region: `answered` once a call has succeeded in this run, or the error of
    * a call that timed out before any had succeeded.
@@ -48,7 +48,7 @@ export class AwsConnections {
   }
 
   /**
-   * Returns an SDK plugin that reports slow calls to the operator. If an endpoint times out without
+   * Returns an SDK plugin that reports slow calls as waits. If an endpoint times out without
    * ever having answered, the plugin fails later calls to it at once.
    */
   timeoutPlugin<Input extends object, Output extends object>({
@@ -75,12 +75,12 @@ export class AwsConnections {
    * down during the command, each further family may wait for it again.
    */
   async #unlessUnreachable<T>(endpoint: string, call: () => Promise<T>): Promise<T> {
-    const known = this.#endpoints.get(endpoint)
-    if (known instanceof Error) throw known
+    const status = this.#endpoints.get(endpoint)
+    if (status instanceof Error) throw status
     try {
-      const answer = await call()
+      const response = await call()
       this.#endpoints.set(endpoint, 'answered')
-      return answer
+      return response
     } catch (error) {
       if (error instanceof RequestTimeoutError && !this.#endpoints.has(endpoint))
         this.#endpoints.set(endpoint, error)
@@ -88,13 +88,17 @@ export class AwsConnections {
     }
   }
 
+  /**
+   * Awaits a call, and reports a wait if it takes longer than `REQUEST_TIMEOUT_MS`. Only one wait
+   * at a time is reported for each Region.
+   */
   async #reportWait<T>(region: RegionName, call: Promise<T>): Promise<T> {
     const what = `AWS in ${region}`
     const until = isoTime(Date.now() + ATTEMPTS * REQUEST_TIMEOUT_MS)
     let isReported = false
     const timer = setTimeout(() => {
-      if (this.#waits.has(what) || this.timedOutRegions.has(region)) return
-      this.#waits.add(what)
+      if (this.#reportedWaits.has(what) || this.timedOutRegions.has(region)) return
+      this.#reportedWaits.add(what)
       isReported = true
       this.io.report({ type: 'wait-started', what, until })
     }, REQUEST_TIMEOUT_MS)
@@ -103,7 +107,7 @@ export class AwsConnections {
     } finally {
       clearTimeout(timer)
       if (isReported) {
-        this.#waits.delete(what)
+        this.#reportedWaits.delete(what)
         this.io.report({ type: 'wait-ended', what })
       }
     }

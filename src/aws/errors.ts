@@ -9,8 +9,8 @@ import { ProxyError } from './proxy.js'
 type SdkError = NodeJS.ErrnoException & Partial<MetadataBearer>
 
 /**
- * The SDK's errors are matched by name, because it has no class for an error that a service's API
- * model doesn't declare.
+ * Matches the errors for a missing permission. The SDK's errors are matched by name, because it has
+ * no class for an error that a service's API model doesn't declare.
  */
 const DENIED = /AccessDenied|UnauthorizedOperation|AuthorizationError/
 const BAD_CREDENTIALS = /ExpiredToken|Signature|MissingAuthenticationToken/
@@ -23,18 +23,23 @@ const UNKNOWN_KEYS =
 const NO_CONNECTION =
   /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO|NOTFOUND)/
 const THROTTLED = /Throttl|TooManyRequests|RequestLimitExceeded/
-const UNTRUSTED = /^(CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
+const UNTRUSTED_CERTIFICATE = /^(CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
 
-/** The variables that choose credentials if no profile is named, the strongest first. */
+/** The variables that choose credentials if no profile is named, in order of precedence. */
 const CREDENTIAL_VARIABLES = ['AWS_ACCESS_KEY_ID', 'AWS_DEFAULT_PROFILE', 'AWS_PROFILE']
 
 /** Error names that would add nothing to a message, so `sdkErrorMessage` leaves them out. */
-const PLAIN_NAMES = ['Error', 'TimeoutError', 'CredentialsProviderError', 'TokenProviderError']
+const GENERIC_ERROR_NAMES = [
+  'Error',
+  'TimeoutError',
+  'CredentialsProviderError',
+  'TokenProviderError',
+]
 
 /**
  * Converts an error that the SDK threw after its retries into a `LockstepError` with one of the
- * `AWS_` codes. The message's second line quotes AWS's own words, and the `cause` is the SDK's error.
- * A `LockstepError` is returned unchanged.
+ * `AWS_` codes. The message's second line quotes AWS's own words, and the `cause` is the SDK's
+ * error. A `LockstepError` is returned unchanged.
  * @param action the call that failed, such as `GetSecretValue of NAME`
  */
 export function awsError(error: unknown, action: string, scope: AwsScope): LockstepError {
@@ -63,7 +68,7 @@ export function awsError(error: unknown, action: string, scope: AwsScope): Locks
     )
     return new LockstepError('AWS_SIGN_IN_FAILED', message, signInRemedy(scope), error)
   }
-  if (UNTRUSTED.test(code)) {
+  if (UNTRUSTED_CERTIFICATE.test(code)) {
     const remedy =
       "Check this host's clock, and that AWS_CA_BUNDLE names a PEM file with the CA of your proxy or endpoint."
     return failure('AWS_FAILED', "this host can't verify the TLS certificate of AWS", remedy)
@@ -76,18 +81,26 @@ export function awsError(error: unknown, action: string, scope: AwsScope): Locks
   return failure('AWS_FAILED', `${action} failed in ${region}`)
 }
 
-/** Tells whether an error of `awsError` may pass by itself, as an outage or throttling does. */
+/**
+ * Tells whether an error from `awsError` is temporary, so that a retry may work: an outage,
+ * throttling, or a proxy that is down.
+ */
 export function isTransient({ code, cause }: LockstepError): boolean {
   const isThrottled = THROTTLED.test((cause as SdkError | undefined)?.name ?? '')
   const isProxyDown = cause instanceof ProxyError && isOutage(cause)
   return code === 'AWS_UNREACHABLE' || isThrottled || isProxyDown
 }
 
-/** Tells whether an error of the SDK is an outage, throttling, or a fault of the proxy or CA bundle. */
+/**
+ * Tells whether an error of the SDK is an outage, throttling, or a fault of the proxy or CA bundle.
+ */
 export function isNetworkError(error: unknown): boolean {
   const { name, code = '' } = error as SdkError
   return (
-    isOutage(error) || THROTTLED.test(name) || error instanceof ProxyError || UNTRUSTED.test(code)
+    isOutage(error) ||
+    THROTTLED.test(name) ||
+    error instanceof ProxyError ||
+    UNTRUSTED_CERTIFICATE.test(code)
   )
 }
 
@@ -107,17 +120,17 @@ export function sdkErrorMessage(error: unknown): string {
     .replace(/Deserialization error: .*/s, '')
     .replace(/[\r\n\t]+ */g, ' ')
     .trim()
-  return PLAIN_NAMES.includes(name) ? line : `${name}: ${line}`
+  return GENERIC_ERROR_NAMES.includes(name) ? line : `${name}: ${line}`
 }
 
 /** Returns a sentence that says where the credentials were chosen, and how to choose others. */
 export function describeCredentialSource({ profile, profileFile }: Identity): string {
-  const other = 'To sign in another way, add --profile NAME.'
-  if (profileFile) return `${profileFile} chooses the profile "${profile}". ${other}`
+  const hint = 'To sign in another way, add --profile NAME.'
+  if (profileFile) return `${profileFile} chooses the profile "${profile}". ${hint}`
   if (profile) return `--profile chooses the profile "${profile}".`
   const variable = CREDENTIAL_VARIABLES.find((name) => process.env[name])
-  if (variable) return `The variable ${variable} chooses the credentials. ${other}`
-  return `These are this host's default credentials. ${other}`
+  if (variable) return `The variable ${variable} chooses the credentials. ${hint}`
+  return `These are this host's default credentials. ${hint}`
 }
 
 /** Returns the remedy for credentials that are missing or rejected. */
@@ -135,12 +148,15 @@ export function signInRemedy({ profile }: Identity): Step {
  */
 export function timeoutSignal(ms: number): AbortSignal {
   const controller = new AbortController()
-  setTimeout(() => controller.abort(new Timeout(ms)), ms).unref()
+  setTimeout(() => controller.abort(new TimeoutError(ms)), ms).unref()
   return controller.signal
 }
 
-/** A request got no answer in time. The SDK recognizes a timeout by the name `TimeoutError`. */
-class Timeout extends Error {
+/**
+ * The error for a request that got no answer in time. The SDK recognizes a timeout by the name
+ * `TimeoutError`.
+ */
+class TimeoutError extends Error {
   override readonly name = 'TimeoutError'
 
   constructor(ms: number) {
@@ -149,10 +165,10 @@ class Timeout extends Error {
 }
 
 /**
- * A request got no answer within the full `REQUEST_TIMEOUT_MS`. Only this error makes `AwsConnections` give up
- * on an endpoint. The shorter limit of a `timeoutSignal` doesn't.
+ * The error for a request that got no answer within the full `REQUEST_TIMEOUT_MS`. Only this error
+ * makes `AwsConnections` give up on an endpoint. The shorter limit of a `timeoutSignal` doesn't.
  */
-export class RequestTimeoutError extends Timeout {}
+export class RequestTimeoutError extends TimeoutError {}
 
 /**
  * Tells whether an error of the SDK means that a Region is down: a timeout, a failed connection or

@@ -14,12 +14,15 @@ import { openTunnel, proxyFor } from './proxy.js'
 export const REQUEST_TIMEOUT_MS = 10_000
 
 /**
- * An interruption such as Ctrl-C aborts only requests that have already taken this long, so that a
- * run that is pausing can still read its state.
+ * How long a request must have taken before an interruption such as Ctrl-C aborts it. Quicker
+ * requests finish, so that a run that is pausing can still read its state.
  */
 const INTERRUPTIBLE_AFTER_MS = 3_000
 
-/** Has the signal that interrupts requests. It's read anew each time, since a `InterruptGuard` replaces it. */
+/**
+ * An object with the signal that interrupts requests. The signal is read anew each time, because an
+ * `InterruptGuard` replaces it.
+ */
 type Interrupt = { readonly signal: AbortSignal }
 
 /**
@@ -27,7 +30,10 @@ type Interrupt = { readonly signal: AbortSignal }
  * bundle.
  */
 export class HttpHandler extends NodeHttpHandler {
-  /** @throws {LockstepError} `FILE_UNUSABLE` for the CA bundle */
+  /**
+   * Creates a handler that uses this identity's CA bundle, if it has one.
+   * @throws {LockstepError} `FILE_UNUSABLE` if the bundle can't be read
+   */
   static async open(identity: Identity, interrupt: Interrupt): Promise<HttpHandler> {
     return new HttpHandler(await readCaBundle(identity), interrupt)
   }
@@ -39,6 +45,11 @@ export class HttpHandler extends NodeHttpHandler {
     super({ httpsAgent: tls })
   }
 
+  /**
+   * Sends one request for the SDK, and reads its whole response.
+   * @throws {RequestTimeoutError} after `REQUEST_TIMEOUT_MS`
+   * @throws {LockstepError} `INTERRUPTED`
+   */
   override async handle(request: HttpRequest, options?: HttpHandlerOptions) {
     const limit = limitRequest(this.interrupt)
     const signals = [limit.signal, options?.abortSignal]
@@ -65,8 +76,8 @@ export class HttpHandler extends NodeHttpHandler {
 }
 
 /**
- * Returns a signal that aborts a request after `REQUEST_TIMEOUT_MS`, or sooner if the run is interrupted.
- * The signal's reason is the error to throw.
+ * Returns a signal that aborts a request after `REQUEST_TIMEOUT_MS`, or sooner if the run is
+ * interrupted. The signal's reason is the error to throw.
  */
 function limitRequest(interrupt: Interrupt): { signal: AbortSignal; clear(): void } {
   const controller = new AbortController()

@@ -17,18 +17,22 @@ import { SignIn } from './sign-in.js'
  * Short time limits for the Account service and STS. A private network may have a route to CloudHSM
  * but none to these two, and every run would otherwise wait for them.
  */
-const LIST_REGIONS_MS = 2_000
-const CALLER_MS = 5_000
+const LIST_REGIONS_TIMEOUT_MS = 2_000
+const CALLER_TIMEOUT_MS = 5_000
 
+/** The response header by which the simulator identifies itself. */
 const SIMULATOR_HEADER = 'x-lockstep-simulator'
 
-/** Creates the `Aws` for a run. Does no I/O: most parts of the SDK are loaded at their first use. */
+/**
+ * Creates the `Aws` for a run. Does no I/O: most parts of the SDK are loaded at their first use.
+ */
 export function openAws(io: Io): Aws {
   // Otherwise the SDK warns on stderr that its future versions will need a newer Node.js.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
   return new SdkAws(withInterruptGuard(io))
 }
 
+/** Implements `Aws` with the AWS SDK. */
 class SdkAws implements Aws {
   readonly timedOutRegions = new Set<RegionName>()
   readonly #connections: AwsConnections
@@ -47,7 +51,7 @@ class SdkAws implements Aws {
   async cloudHsm(scope: AwsScope, { retries } = { retries: true }) {
     const { CloudHSMV2Client } = await import('@aws-sdk/client-cloudhsm-v2')
     const client = new CloudHSMV2Client({
-      ...(await this.#signedOptions('cloudhsm_v2', scope)),
+      ...(await this.#clientOptions('cloudhsm_v2', scope)),
       ...(!retries && { maxAttempts: 1 }),
     })
     client.middlewareStack.use(this.#connections.timeoutPlugin(scope))
@@ -55,7 +59,7 @@ class SdkAws implements Aws {
   }
 
   async secretsManager(scope: AwsScope) {
-    const options = await this.#signedOptions('secrets_manager', scope)
+    const options = await this.#clientOptions('secrets_manager', scope)
     // The client is cached, because a run makes dozens of these calls, and a new client for each
     // would add a third to their CPU time.
     return getOrCreate(this.#secretsClients, scopeKey(scope), () => {
@@ -67,14 +71,14 @@ class SdkAws implements Aws {
 
   async sns(scope: AwsScope) {
     const { SNSClient } = await import('@aws-sdk/client-sns')
-    return new SNSClient(await this.#signedOptions('sns', scope))
+    return new SNSClient(await this.#clientOptions('sns', scope))
   }
 
   async fetchCallerArn(scope: AwsScope): Promise<string> {
     const { GetCallerIdentityCommand, STSClient } = await import('@aws-sdk/client-sts')
-    const client = new STSClient(await this.#signedOptions('sts', scope))
+    const client = new STSClient(await this.#clientOptions('sts', scope))
     try {
-      const abortSignal = timeoutSignal(CALLER_MS)
+      const abortSignal = timeoutSignal(CALLER_TIMEOUT_MS)
       const { Arn = 'unknown' } = await client.send(new GetCallerIdentityCommand(), { abortSignal })
       return Arn
     } catch (error) {
@@ -85,13 +89,13 @@ class SdkAws implements Aws {
   async listEnabledRegions(scope: AwsScope): Promise<readonly RegionName[]> {
     const { AccountClient, paginateListRegions } = await import('@aws-sdk/client-account')
     const client = new AccountClient({
-      ...(await this.#signedOptions('account', scope)),
+      ...(await this.#clientOptions('account', scope)),
       maxAttempts: 1,
     })
     const pages = paginateListRegions(
       { client, pageSize: 50 },
       { RegionOptStatusContains: ['ENABLED', 'ENABLED_BY_DEFAULT'] },
-      { abortSignal: timeoutSignal(LIST_REGIONS_MS) },
+      { abortSignal: timeoutSignal(LIST_REGIONS_TIMEOUT_MS) },
     )
     try {
       const names = new Set<string>([scope.region])
@@ -112,7 +116,10 @@ class SdkAws implements Aws {
     if (!endpoint?.startsWith('http:')) return false
     try {
       // The request names no Region, so the simulator answers even while it simulates lost Regions.
-      const [response] = await once(get(endpoint, { signal: timeoutSignal(CALLER_MS) }), 'response')
+      const [response] = await once(
+        get(endpoint, { signal: timeoutSignal(CALLER_TIMEOUT_MS) }),
+        'response',
+      )
       response.resume()
       return SIMULATOR_HEADER in response.headers
     } catch (cause) {
@@ -134,7 +141,8 @@ class SdkAws implements Aws {
     return this.#signIn.renewCredentials(scope)
   }
 
-  async #signedOptions(service: AwsService, scope: AwsScope) {
+  /** Signs in, and returns the constructor options for an SDK client, with its credentials. */
+  async #clientOptions(service: AwsService, scope: AwsScope) {
     // Sign in before the call starts, so that an MFA prompt doesn't use up the call's time limit.
     await this.#signIn.credentialsFor(scope)
     const options = await this.#connections.optionsFor(service, scope)

@@ -54,8 +54,8 @@ export async function openTunnel(
   type Options = Parameters<InstanceType<typeof HttpsProxyAgent>['connect']>[1]
 
   /**
-   * Throws if the proxy refuses the tunnel. The base class would pass the refusal on as if it were
-   * a response from AWS.
+   * An agent that throws if the proxy refuses the tunnel. The base class would pass the refusal on
+   * as if it were a response from AWS.
    */
   class Tunnel extends HttpsProxyAgent<string> {
     override async connect(request: ClientRequest, options: Options) {

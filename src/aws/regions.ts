@@ -21,8 +21,10 @@ const PARTITION_PREFIX = /^(us-gov|cn|eusc|\w+-iso\w?)-/
  */
 export function regionsInPartition(region: RegionName): RegionName[] {
   const prefix = PARTITION_PREFIX.exec(region)?.[0]
-  const others = CLOUDHSM_REGIONS.filter((other) => PARTITION_PREFIX.exec(other)?.[0] === prefix)
-  return [...new Set([region, ...others])]
+  const partitionRegions = CLOUDHSM_REGIONS.filter(
+    (candidate) => PARTITION_PREFIX.exec(candidate)?.[0] === prefix,
+  )
+  return [...new Set([region, ...partitionRegions])]
 }
 
 /** Pairs an identity with the Region that the AWS CLI would use for it, or else us-east-1. */

@@ -15,15 +15,21 @@ import { parseArn } from './arn.js'
 import { type Aws, type AwsScope, sanitizeAwsName } from './aws.js'
 import { awsError, isAccessDenied } from './errors.js'
 
-/** More of AWS's message than an error shows. */
+/**
+ * How many characters of AWS's error message are kept and searched for the secret's text. That is
+ * more than an error shows.
+ */
 const MAX_SEARCHED_LENGTH = 2000
 
 /** The parts of a `DescribeSecret` response that lockstep uses. */
 export interface SecretDescription {
   readonly arn: string
-  /** Null unless the secret is a replica. */
+  /** The Region of the primary secret if this one is a replica, and otherwise null. */
   readonly primaryRegion: string | null
-  /** Empty unless the secret is a primary. `status` is `InSync`, `InProgress` or `Failed`. */
+  /**
+   * The secret's replicas, which only a primary has. `status` is `InSync`, `InProgress` or
+   * `Failed`.
+   */
   readonly replicas: readonly { readonly region: string; readonly status: string }[]
   /** Whether AWS's own rotation is on. */
   readonly rotationEnabled: boolean
@@ -31,22 +37,29 @@ export interface SecretDescription {
   readonly isEmpty: boolean
 }
 
+/** One version of a secret: its `VersionId` and its `SecretString`. */
 export interface SecretVersion {
   readonly id: string
   readonly text: Secret
 }
 
-/** Thrown for a secret that doesn't exist, unlike one that is only scheduled for deletion. */
+/**
+ * The error for a secret that doesn't exist. It isn't used for one that is only scheduled for
+ * deletion.
+ */
 export class MissingSecretError extends LockstepError {}
 
 /** One secret of Secrets Manager in one Region. The methods throw `LockstepError`. */
 export class AwsSecret {
-  /** @param init the command that creates the secret, if it belongs to a family */
+  /**
+   * Refers to a secret by its name or ARN, without calling AWS.
+   * @param initCommand the command that creates the secret, if it belongs to a family
+   */
   constructor(
     private readonly aws: Aws,
     readonly scope: AwsScope,
     readonly name: string,
-    private readonly init?: LockstepCommand,
+    private readonly initCommand?: LockstepCommand,
   ) {}
 
   /** Names the secret in a sentence, for example `the secret hsm/app in eu-west-1`. */
@@ -54,16 +67,19 @@ export class AwsSecret {
     return `the secret ${this.name} in ${this.scope.region}`
   }
 
-  /** @throws {LockstepError} `SECRET_UNUSABLE` if it's missing, or scheduled for deletion */
+  /**
+   * Reads the secret's metadata, without its value.
+   * @throws {LockstepError} `SECRET_UNUSABLE` if it's missing, or scheduled for deletion
+   */
   async describe(): Promise<SecretDescription> {
     const { region } = this.scope
-    const found = await this.#call('DescribeSecret', /^ResourceNotFound/, (client) =>
+    const response = await this.#call('DescribeSecret', /^ResourceNotFound/, (client) =>
       client.send(new DescribeSecretCommand({ SecretId: this.name })),
     )
-    if (found === null) {
-      const remedy = this.init && {
+    if (response === null) {
+      const remedy = this.initCommand && {
         instruction: 'Create the missing secrets:',
-        command: this.init,
+        command: this.initCommand,
       }
       throw new MissingSecretError(
         'SECRET_UNUSABLE',
@@ -71,13 +87,13 @@ export class AwsSecret {
         remedy,
       )
     }
-    if (found.DeletedDate) {
+    if (response.DeletedDate) {
       throw new LockstepError('SECRET_UNUSABLE', `${this.label} is scheduled for deletion`, {
         instruction: 'Restore the secret:',
         command: this.awsCommand('restore-secret'),
       })
     }
-    const { ARN = '', PrimaryRegion = region, ReplicationStatus = [] } = found
+    const { ARN = '', PrimaryRegion = region, ReplicationStatus = [] } = response
     return {
       arn: ARN,
       primaryRegion: PrimaryRegion === region ? null : sanitizeAwsName(PrimaryRegion),
@@ -85,8 +101,8 @@ export class AwsSecret {
         region: sanitizeAwsName(Region),
         status: sanitizeAwsName(Status),
       })),
-      rotationEnabled: found.RotationEnabled === true,
-      isEmpty: !Object.values(found.VersionIdsToStages ?? {})
+      rotationEnabled: response.RotationEnabled === true,
+      isEmpty: !Object.values(response.VersionIdsToStages ?? {})
         .flat()
         .includes('AWSCURRENT'),
     }
@@ -97,10 +113,10 @@ export class AwsSecret {
    * @returns false if it exists already
    */
   async create(): Promise<boolean> {
-    const answer = await this.#call('CreateSecret', /^ResourceExists/, (client) =>
+    const response = await this.#call('CreateSecret', /^ResourceExists/, (client) =>
       client.send(new CreateSecretCommand({ Name: this.name })),
     )
-    return answer !== null
+    return response !== null
   }
 
   /**
@@ -109,39 +125,40 @@ export class AwsSecret {
    * @returns null if the secret is empty or missing. Use `describe` to tell which.
    */
   async read(): Promise<SecretVersion | null> {
-    const found = await this.#call('GetSecretValue', /^ResourceNotFound/, (client) =>
+    const response = await this.#call('GetSecretValue', /^ResourceNotFound/, (client) =>
       client.send(new GetSecretValueCommand({ SecretId: this.name, VersionStage: 'AWSCURRENT' })),
     )
-    if (found === null) return null
-    if (found.SecretString === undefined) {
+    if (response === null) return null
+    if (response.SecretString === undefined) {
       throw new LockstepError(
         'SECRET_UNUSABLE',
         `${this.label} is binary`,
         'lockstep reads only secrets that have a SecretString.',
       )
     }
-    return { id: found.VersionId ?? '', text: new Secret(found.SecretString) }
+    return { id: response.VersionId ?? '', text: new Secret(response.SecretString) }
   }
 
   /**
    * Writes a new version, which becomes the current one. Writing an existing version again, with
-   * the same ID and text, changes nothing. A signal doesn't cut the request short, because the run
-   * wouldn't know then what its state says, and couldn't release its leases.
+   * the same ID and text, changes nothing. An interruption such as Ctrl-C doesn't abort the
+   * request. If it did, the run wouldn't know whether its state was written, and couldn't release
+   * its leases.
    * Source: AWS Secrets Manager API, `PutSecretValue` (`ClientRequestToken`).
    * @returns false if a version with this ID already exists with a different text
    */
   async put({ id, text }: SecretVersion): Promise<boolean> {
     const input = { SecretId: this.name, ClientRequestToken: id, SecretString: text.reveal() }
     const conflict = /^ResourceExists/
-    const answer = await this.#call('PutSecretValue', conflict, (client) =>
+    const response = await this.#call('PutSecretValue', conflict, (client) =>
       this.aws
         .uninterrupted(() => client.send(new PutSecretValueCommand(input)))
         .catch((error) => {
           // Masking a long text is slow, and nobody sees the message of a conflict.
-          throw conflict.test(error.name) ? error : withoutText(error, text)
+          throw conflict.test(error.name) ? error : redactSecretText(error, text)
         }),
     )
-    return answer !== null
+    return response !== null
   }
 
   /**
@@ -160,8 +177,8 @@ export class AwsSecret {
   }
 
   /**
-   * @throws {LockstepError} `SECRET_UNUSABLE` if AWS's own rotation would overwrite what lockstep
-   * writes
+   * Checks that AWS's own rotation is off, because it would overwrite what lockstep writes.
+   * @throws {LockstepError} `SECRET_UNUSABLE`
    */
   requireNoAwsRotation({ rotationEnabled }: SecretDescription): void {
     if (!rotationEnabled) return
@@ -172,8 +189,8 @@ export class AwsSecret {
   }
 
   /**
-   * Only the primary secret's description shows that a replica has failed, while that replica keeps
-   * returning the value that it has.
+   * Checks that replication hasn't failed for any replica. Pass the primary's description, because
+   * only that shows the failure. The replica itself keeps returning the value that it has.
    * @throws {LockstepError} `SECRET_UNUSABLE`
    */
   requireWorkingReplicas({ replicas }: SecretDescription): void {
@@ -195,21 +212,27 @@ export class AwsSecret {
     command: string,
     { region = this.scope.region as string, value = '' } = {},
   ): ExternalCommand {
-    // The AWS CLI doesn't assume the role, so a name would mean a secret of the person's own account.
+    // The AWS CLI doesn't assume the role, so a plain name would refer to a secret in the person's
+    // own account. Use the ARN instead.
     const role = parseArn(this.name) ? null : parseArn(this.scope.roleArn)
     const id = role
       ? `arn:${role.partition}:secretsmanager:${region}:${role.account}:secret:${this.name}`
       : this.name
-    const words = [command, '--region', region, '--secret-id', id]
-    if (this.scope.profile) words.push('--profile', this.scope.profile)
-    if (value) words.push('--secret-string', value)
-    return ExternalCommand.of('aws secretsmanager', ...words.map(shellQuote))
+    const args = [command, '--region', region, '--secret-id', id]
+    if (this.scope.profile) args.push('--profile', this.scope.profile)
+    if (value) args.push('--secret-string', value)
+    return ExternalCommand.of('aws secretsmanager', ...args.map(shellQuote))
   }
 
-  /** Returns the command that makes this secret's replicas in these Regions secrets of their own. */
+  /**
+   * Returns the command that promotes this secret's replicas in these Regions to standalone
+   * secrets.
+   */
   promoteReplicasCommand(regions: readonly string[]): ExternalCommand {
-    const each = regions.map((region) => this.awsCommand('stop-replication-to-replica', { region }))
-    return ExternalCommand.of(each.map(({ text }) => text).join(' && '))
+    const commands = regions.map((region) =>
+      this.awsCommand('stop-replication-to-replica', { region }),
+    )
+    return ExternalCommand.of(commands.map(({ text }) => text).join(' && '))
   }
 
   /**
@@ -231,14 +254,15 @@ export class AwsSecret {
 }
 
 /**
- * Masks every piece of a secret's text in the error of the request that carried it. AWS may quote the
- * request, and the text may have passwords that lockstep doesn't know, such as another admin's.
+ * Masks every piece of a secret's text in the error of the request that carried it. AWS may quote
+ * the request, and the text may have passwords that lockstep doesn't know, such as another admin's.
  */
-function withoutText(error: Error, text: Secret): Error {
-  // A denial doesn't quote the request, but names the caller's ARN, which a state has too.
+function redactSecretText(error: Error, text: Secret): Error {
+  // Leave a denial as it is. It doesn't quote the request, and it names the caller's ARN, which
+  // would be masked because a state contains that ARN too.
   if (error instanceof LockstepError || isAccessDenied(error)) return error
   const redactor = new Redactor()
-  for (const form of encodingsOf(text.reveal())) redactor.add(form)
+  for (const encoding of encodingsOf(text.reveal())) redactor.add(encoding)
   const value = redactor.redact(error.message.slice(0, MAX_SEARCHED_LENGTH))
   // The message of an aborted request can't be assigned to.
   return Object.defineProperty(error, 'message', { value })

@@ -17,16 +17,26 @@ import {
 } from './errors.js'
 import { profileName, readProfile, readProfiles } from './profiles.js'
 
+/** The least time that credentials must have left for our own calls. With less, we renew them. */
 const RENEW_BEFORE_MS = 60_000
-/** A hook can't renew the credentials that it has got, so they must outlast a slow stage. */
+/**
+ * The least time that credentials should have left when a hook gets them. A hook can't renew the
+ * keys that it's given, so they must outlast a slow stage.
+ */
 const RENEW_FOR_HOOKS_BEFORE_MS = 30 * 60_000
-/** Right after an MFA code, a second sign-in would gain nothing, and AWS refuses a repeated code. */
+/**
+ * How long an MFA code counts as recent, so that `renewCredentials` doesn't sign in again. A second
+ * sign-in would gain nothing that soon, and AWS refuses a repeated code.
+ */
 const MFA_IS_RECENT_MS = 5 * 60_000
 
 /** The longest name of a role's session. Source: AWS STS API, `AssumeRole`. */
 const MAX_SESSION_NAME_LENGTH = 64
 
-/** Removes the shell's own credentials. Some SDKs prefer keys to a profile, and others a profile. */
+/**
+ * The overrides that remove the shell's own credentials from a hook's environment. Both the keys
+ * and the profile must go, because SDKs differ in which of the two they prefer.
+ */
 const NO_CREDENTIALS = {
   AWS_ACCESS_KEY_ID: undefined,
   AWS_SECRET_ACCESS_KEY: undefined,
@@ -36,6 +46,7 @@ const NO_CREDENTIALS = {
   AWS_DEFAULT_PROFILE: undefined,
 }
 
+/** Matches the settings with which a profile supplies credentials of its own. */
 const CREDENTIAL_SETTINGS =
   /^(aws_access_key_id|role_arn|credential_process|sso_\w+|login_session)$/
 
@@ -50,8 +61,8 @@ interface PendingSignIn {
  * code is entered only once. They are fetched through the first Region that needs them, and if that
  * Region doesn't answer, the next Region tries for itself.
  *
- * A `roleArn` is different: each Region assumes it through its own STS. A check on a good day thus
- * tries the same sign-in that a failover will need.
+ * A `roleArn` is different: each Region assumes it through its own STS. A routine `check` thus
+ * tests the same sign-in that a failover will need.
  *
  * A profile's own `role_arn` doesn't get that test, since it's assumed in only one Region. If STS
  * refuses it there, we don't try another Region.
@@ -62,7 +73,7 @@ export class SignIn {
    * Queues MFA prompts. Two profiles may need a code at once, but a terminal can show only one
    * prompt at a time.
    */
-  readonly #inTurn = pLimit(1)
+  readonly #enqueuePrompt = pLimit(1)
   /** When each profile last asked for an MFA code, in milliseconds since 1970. */
   readonly #mfaTimes = new Map<string, number>()
 
@@ -79,12 +90,13 @@ export class SignIn {
    */
   async credentialsFor(scope: AwsScope): Promise<Credentials> {
     const key = sessionKey(scope)
-    const earlier = this.#sessions.get(key)
-    const session = earlier ?? { region: scope.region, credentials: this.#signIn(scope) }
+    const cachedSession = this.#sessions.get(key)
+    const session = cachedSession ?? { region: scope.region, credentials: this.#signIn(scope) }
     this.#sessions.set(key, session)
     try {
       const credentials = await session.credentials
-      if (earlier === undefined || !expiresWithin(RENEW_BEFORE_MS, credentials)) return credentials
+      if (cachedSession === undefined || !expiresWithin(RENEW_BEFORE_MS, credentials))
+        return credentials
       this.#forget(key, session)
     } catch (error) {
       this.#forget(key, session)
@@ -94,20 +106,23 @@ export class SignIn {
   }
 
   /**
-   * See `Aws.variablesForHook`. An undefined value removes a variable. A hook that gets our keys
-   * has no `AWS_PROFILE`, so its `aws` loses that profile's endpoints. Its `lockstep` can reach
-   * another account only from those keys, or through a `profile` setting.
+   * Returns the environment variables with which a hook acts as this identity, as
+   * `Aws.variablesForHook` describes. An undefined value removes a variable.
+   *
+   * A hook that gets our keys has no `AWS_PROFILE`. So the AWS CLI in that hook doesn't use the
+   * profile's custom endpoints, and a `lockstep` in it can reach another account only by starting
+   * from those keys, or through a `profile` setting.
    */
   async variablesForHook(scope: AwsScope): Promise<NodeJS.ProcessEnv> {
-    if (!this.#isGivenToHooks(scope)) return {}
-    const needsPerson = !scope.roleArn && this.#mfaTimes.has(profileName(scope))
-    // An earlier hook of the stage may have taken long.
+    if (!this.#mustPassToHooks(scope)) return {}
+    const needsMfa = !scope.roleArn && this.#mfaTimes.has(profileName(scope))
+    // Renew before each hook, because an earlier hook of the stage may have taken a long time.
     const canSignIn =
-      !needsPerson &&
-      !((await catchExpected(this.renewCredentials(scope))) instanceof LockstepError)
+      !needsMfa && !((await catchExpected(this.renewCredentials(scope))) instanceof LockstepError)
     const credentials = await this.credentialsFor(scope)
-    // Some profiles only ever give short credentials. With the profile itself, a hook renews them.
-    // That fails with `credential_source = Environment`, because we remove the keys that it needs.
+    // Some profiles only ever give short-lived credentials. Pass on the profile itself then, so
+    // that the hook can renew them. That fails with `credential_source = Environment`, because we
+    // remove the keys that such a profile needs.
     if (canSignIn && !scope.roleArn && expiresWithin(RENEW_FOR_HOOKS_BEFORE_MS, credentials))
       return { ...NO_CREDENTIALS, AWS_PROFILE: scope.profile }
     const { accessKeyId, secretAccessKey, sessionToken, expiration } = credentials
@@ -118,28 +133,36 @@ export class SignIn {
       AWS_SESSION_TOKEN: sessionToken,
       AWS_CREDENTIAL_EXPIRATION: expiration?.toISOString(),
       AWS_CA_BUNDLE: process.env['AWS_CA_BUNDLE'] || (await readProfile(scope))['ca_bundle'],
-      LOCKSTEP_SIGNED_IN: signedInMark(scope, accessKeyId),
+      LOCKSTEP_SIGNED_IN: signedInMarker(scope, accessKeyId),
     }
   }
 
-  /** See `Aws.renewCredentials`. */
+  /**
+   * Signs in again if the credentials expire too soon for a hook. See `Aws.renewCredentials` for
+   * the result.
+   */
   async renewCredentials(scope: AwsScope): Promise<number> {
-    const old = await this.credentialsFor(scope)
-    if (!expiresWithin(RENEW_FOR_HOOKS_BEFORE_MS, old)) return Infinity
+    const oldCredentials = await this.credentialsFor(scope)
+    if (!expiresWithin(RENEW_FOR_HOOKS_BEFORE_MS, oldCredentials)) return Infinity
     const mfaTime = this.#mfaTimes.get(profileName(scope)) ?? 0
     if (scope.roleArn === undefined && Date.now() - mfaTime < MFA_IS_RECENT_MS) return Infinity
-    const fresh = await this.#signIn(scope)
+    const newCredentials = await this.#signIn(scope)
     this.#sessions.set(sessionKey(scope), {
       region: scope.region,
-      credentials: Promise.resolve(fresh),
+      credentials: Promise.resolve(newCredentials),
     })
-    const end = Number(fresh.expiration)
-    const isSame = fresh.accessKeyId === old.accessKeyId && end === Number(old.expiration)
-    return isSame ? end - Date.now() : Infinity
+    const expiresAt = Number(newCredentials.expiration)
+    const isSame =
+      newCredentials.accessKeyId === oldCredentials.accessKeyId &&
+      expiresAt === Number(oldCredentials.expiration)
+    return isSame ? expiresAt - Date.now() : Infinity
   }
 
-  /** Tells whether a hook would find a different identity, or need an MFA code. */
-  #isGivenToHooks(identity: Identity): boolean {
+  /**
+   * Tells whether hooks must be given our credentials. They must if a hook would otherwise find a
+   * different identity, or need an MFA code.
+   */
+  #mustPassToHooks(identity: Identity): boolean {
     return (
       Boolean(identity.profile ?? identity.roleArn) || this.#mfaTimes.has(profileName(identity))
     )
@@ -153,8 +176,8 @@ export class SignIn {
     const { fromEnv } = await import('@aws-sdk/credential-providers')
     const { LOCKSTEP_SIGNED_IN, AWS_ACCESS_KEY_ID } = process.env
     try {
-      // In a hook, the lockstep that runs it has signed in already.
-      if (LOCKSTEP_SIGNED_IN === signedInMark(scope, AWS_ACCESS_KEY_ID)) return await fromEnv()()
+      // If this process runs in a hook, the parent lockstep may have passed on these credentials.
+      if (LOCKSTEP_SIGNED_IN === signedInMarker(scope, AWS_ACCESS_KEY_ID)) return await fromEnv()()
       if (scope.roleArn === undefined) return await this.#fromProfile(scope)
       return await this.#assumeRole(scope.roleArn, scope)
     } catch (error) {
@@ -164,21 +187,22 @@ export class SignIn {
 
   async #assumeRole(roleArn: string, scope: AwsScope): Promise<Credentials> {
     const { fromTemporaryCredentials } = await import('@aws-sdk/credential-providers')
-    const base = { ...scope, region: scope.stsRegion ?? scope.region, roleArn: undefined }
-    const masterCredentials = await this.credentialsFor(base)
-    const caller = await findCaller(this.aws, base)
-    // A role can't assume itself unless its trust says so. So only a new sign-in renews it.
+    const baseScope = { ...scope, region: scope.stsRegion ?? scope.region, roleArn: undefined }
+    const masterCredentials = await this.credentialsFor(baseScope)
+    const caller = await findCaller(this.aws, baseScope)
+    // If the caller already has this role, don't assume it again: a role can't assume itself unless
+    // its trust policy allows that. Only a new sign-in can then renew the credentials.
     if (isSessionOf(roleArn, caller)) {
       const endsSoon = expiresWithin(RENEW_FOR_HOOKS_BEFORE_MS, masterCredentials)
-      return endsSoon && !this.#mfaTimes.has(profileName(base))
-        ? this.#signIn(base)
+      return endsSoon && !this.#mfaTimes.has(profileName(baseScope))
+        ? this.#signIn(baseScope)
         : masterCredentials
     }
     return fromTemporaryCredentials({
       masterCredentials,
       params: { RoleArn: roleArn, RoleSessionName: sessionNameOf(caller) },
-      clientConfig: await this.connections.optionsFor('sts', base),
-      clientPlugins: [this.connections.timeoutPlugin(base)],
+      clientConfig: await this.connections.optionsFor('sts', baseScope),
+      clientPlugins: [this.connections.timeoutPlugin(baseScope)],
     })()
   }
 
@@ -211,7 +235,7 @@ export class SignIn {
       // The SDK would warn on stderr that a named profile overrides keys in the environment.
       logger: { debug() {}, info() {}, warn() {}, error() {} },
       mfaCodeProvider: (device: string) => this.#askMfaCode(profile, device),
-      // By default, the SDK would call STS in the profile's Region, which may be the one that is down.
+      // By default, the SDK would call STS in the profile's Region, which may be down.
       // An assumer keeps the first source credentials that it's given, so each role in a chain
       // needs a new assumer.
       roleAssumer: (source: Credentials, role: AssumeRoleRequest) =>
@@ -220,12 +244,14 @@ export class SignIn {
     }
     // A profile with its own credentials bypasses the SDK's provider chain. If those credentials
     // failed, the chain would move on to another identity.
-    const hasOwn = Object.keys(profiles[profile] ?? {}).some((key) => CREDENTIAL_SETTINGS.test(key))
-    return hasOwn ? fromIni(init)() : fromNodeProviderChain(init)()
+    const hasOwnCredentials = Object.keys(profiles[profile] ?? {}).some((key) =>
+      CREDENTIAL_SETTINGS.test(key),
+    )
+    return hasOwnCredentials ? fromIni(init)() : fromNodeProviderChain(init)()
   }
 
   async #askMfaCode(profile: string, device: string): Promise<string> {
-    const answer = await this.#inTurn(() => this.io.askSecret(`MFA code of ${device}`))
+    const answer = await this.#enqueuePrompt(() => this.io.askSecret(`MFA code of ${device}`))
     this.#mfaTimes.set(profile, Date.now())
     const code = answer.reveal().trim()
     // Validate the code here. AWS quotes a malformed code in its error, and the text may be a
@@ -239,8 +265,11 @@ function sessionKey({ profile, roleArn, region, stsRegion = region }: AwsScope):
   return JSON.stringify([profile, roleArn, roleArn && stsRegion])
 }
 
-/** Returns the text that tells a lockstep in a hook whose keys the environment has. */
-function signedInMark({ profile, roleArn }: Identity, accessKeyId: string | undefined): string {
+/**
+ * Returns the value of `LOCKSTEP_SIGNED_IN`. It tells a lockstep that runs in a hook which identity
+ * the keys in its environment belong to.
+ */
+function signedInMarker({ profile, roleArn }: Identity, accessKeyId: string | undefined): string {
   return JSON.stringify({ profile, roleArn, accessKeyId })
 }
 
@@ -266,16 +295,16 @@ function signInError(error: unknown, scope: AwsScope): LockstepError {
     : `can't sign in to AWS with the profile "${profileName(scope)}"`
   // If `credential_process` fails, the SDK's error quotes the command and its output, which may
   // contain keys. So that text is replaced, and the SDK's error isn't kept as the `cause`.
-  const words = sdkErrorMessage(error).replace(
+  const reason = sdkErrorMessage(error).replace(
     /Command failed: .*/,
     'Its credential_process failed.',
   )
-  const optIn =
+  const optInHint =
     mayBeDisabledRegion(error) &&
     'If this is an opt-in Region, the account that you sign in to must have enabled it too.'
   return new LockstepError(
     'AWS_SIGN_IN_FAILED',
-    new Message(headline, new Quotation(words), optIn, describeCredentialSource(scope)),
+    new Message(headline, new Quotation(reason), optInHint, describeCredentialSource(scope)),
     signInRemedy(scope),
   )
 }

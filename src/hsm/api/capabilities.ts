@@ -4,15 +4,15 @@ import type { UtilityName } from '../../core/model/utility.js'
 import { shellQuote } from '../../core/text/format.js'
 
 /**
- * How the two utilities differ. Code outside `hsm/` and `client-config/` reads these fields instead
+ * How the two utilities differ. Code outside `hsm/` reads these fields instead
  * of comparing a utility's name.
  */
 interface Capabilities {
   /** The utility's name in a sentence. */
   readonly title: string
   /**
-   * What one command reaches. Only if that is a single HSM does a successful login prove that the
-   * whole target accepts the password.
+   * What one command reaches. A successful login proves that the whole target accepts the password
+   * only if the target is a single HSM.
    */
   readonly target: 'HSM' | 'cluster'
   /** Whether its sessions have `keys`, to list, copy and share them. */
@@ -31,7 +31,9 @@ interface Capabilities {
   readonly copyTakesApproval: boolean
   /** The names of AWS's commands, for plans and remedies. */
   readonly commands: Readonly<Record<'setPassword' | 'copyUser', string>>
-  /** Begins a sentence that tells a person how to log in as an admin on one target. */
+  /**
+   * Returns the start of a sentence that tells a person how to log in as an admin on one target.
+   */
   manualLogin(targetId: string): string
   /** Builds the utility's own command, for a change to one target that a person must make. */
   manualCommand(action: ManualAction, user: HsmUserRef, targetId: string): ExternalCommand
@@ -56,8 +58,12 @@ const CAPABILITIES: Record<UtilityName, Capabilities> = {
     manualLogin: () =>
       'In CMU, enter "server" with the number of that HSM, "loginHSM CO NAME -hpswd"',
     manualCommand(action, { type, name }) {
-      const who = `${normalizeUserType(type)} ${shellQuote(name)}`
-      return ExternalCommand.of(action === 'create' ? 'createUser' : 'changePswd', who, '-hpswd')
+      const userArgs = `${normalizeUserType(type)} ${shellQuote(name)}`
+      return ExternalCommand.of(
+        action === 'create' ? 'createUser' : 'changePswd',
+        userArgs,
+        '-hpswd',
+      )
     },
   },
   'cloudhsm-cli': {
@@ -75,8 +81,8 @@ const CAPABILITIES: Record<UtilityName, Capabilities> = {
     manualLogin: (targetId) =>
       `In CloudHSM CLI, enter "login --username NAME --role admin --cluster-id ${targetId}"`,
     manualCommand(action, { type, name }, targetId) {
-      const who = `--username ${shellQuote(name)} --role ${type === 'CU' ? 'crypto-user' : 'admin'}`
-      return ExternalCommand.of(`user ${action} ${who} --cluster-id ${targetId}`)
+      const userArgs = `--username ${shellQuote(name)} --role ${type === 'CU' ? 'crypto-user' : 'admin'}`
+      return ExternalCommand.of(`user ${action} ${userArgs} --cluster-id ${targetId}`)
     },
   },
 }

@@ -21,7 +21,7 @@ export interface HsmClient<Session = HsmSession> {
    */
   readonly responseTimeoutMs: number
   /**
-   * Returns a version such as `5.17.1`, or null if the program doesn't print one.
+   * Returns the utility's version, such as `5.17.1`, or null if the program doesn't print one.
    * @throws {LockstepError} if the program is missing, or CloudHSM CLI is too old, can't run or
    *   doesn't answer
    */
@@ -49,7 +49,8 @@ export interface ClientOptions extends Installation {
   readonly utility: UtilityName
   readonly io: Io
   /**
-   * Returns the clusters that AWS has listed so far, which may be none. Each session asks again.
+   * Returns the clusters that AWS has listed so far, which may be none. It's a function because the
+   * list grows while a command runs.
    */
   readonly listedClusters: () => readonly Cluster[]
   /**
@@ -57,7 +58,9 @@ export interface ClientOptions extends Installation {
    * this list identifies the clones even if a Region is lost.
    */
   readonly family?: readonly ClusterId[] | undefined
+  /** How long to wait for the answer to a command. Each utility has its own default. */
   readonly responseTimeoutMs?: number | undefined
+  /** Where to record the dialogs with the utility, for `--transcript`. */
   readonly transcript?: Transcript | undefined
 }
 
@@ -74,7 +77,7 @@ export interface HsmSession {
    * Lists a target's users, without a login. CloudHSM CLI shows one merged list for each cluster.
    */
   listUsers(target: Target): Promise<readonly HsmUser[]>
-  /** Undefined with CMU, which has no commands for keys. */
+  /** The commands for keys. Undefined with CMU, which has none. */
   readonly keys?: KeyCommands | undefined
   /** Checks that every HSM of a target still answers, with one command and without a login. */
   ping(target: Target): Promise<void>
@@ -128,7 +131,7 @@ export interface HsmSession {
 
 /**
  * A session's commands for keys. They need the login of a crypto user, and throw as the session's
- * other methods do. Only a listing proves what `replicate` or `share` has done.
+ * other methods do. To be sure of what `replicate` or `share` has done, list the keys again.
  */
 export interface KeyCommands {
   /**
@@ -185,12 +188,12 @@ export async function readListings(
   return listings
 }
 
-/** The callback for one command that an HSM acts on. */
+/** Options for any command that an HSM acts on, such as a login or a write. */
 export interface SendOptions {
   /**
-   * The last chance to cancel. It's awaited just before the last input of each try, after any MFA
-   * signature, when no HSM has received the command yet. If `beforeSend` or `signMfa` throws, the
-   * session is closed and the error is rethrown.
+   * Runs before the command is sent, and can cancel it by throwing. It's awaited just before the
+   * last input of each try, after any MFA signature, when no HSM has received the command yet. If
+   * `beforeSend` or `signMfa` throws, the session is closed and the error is rethrown.
    */
   readonly beforeSend: () => Promise<void>
 }
@@ -207,6 +210,7 @@ export interface LoginOptions extends SendOptions {
  */
 export interface WriteOptions {
   readonly beforeSend: (command: string, approvedBy?: readonly string[]) => Promise<void>
+  /** The signed quorum token, if the write needs one. `withApprovals` supplies it. */
   readonly approval?: ApprovalToken
 }
 
@@ -223,9 +227,15 @@ export interface UserListing {
 export interface TokenKey {
   /** Identifies the key within its cluster, e.g. 0x00000000000e0006. */
   readonly reference: string
-  /** Safe to print: control characters and invisible characters are replaced by `?`. */
+  /**
+   * The key's label. It's safe to print, because control characters and invisible characters are
+   * replaced by `?`.
+   */
   readonly label: string
-  /** `secret-key`, `private-key` or `public-key`. Each half of a key pair is a key of its own. */
+  /**
+   * The key's class: `secret-key`, `private-key` or `public-key`. Each half of a key pair is a key
+   * of its own.
+   */
   readonly keyClass: string
   /** The owner's name, or null if the listing doesn't show it to this user. */
   readonly owner: string | null
@@ -234,11 +244,14 @@ export interface TokenKey {
    * compared between clones to see whether they have the same key.
    */
   readonly identity: string
-  /** Null for HMAC keys, for example. `identity` then says nothing about the key's value. */
+  /**
+   * The key check value (KCV) in hexadecimal, or null if the key has none, as with HMAC keys.
+   * `identity` then says nothing about the key's value.
+   */
   readonly checkValue: string | null
-  /** The attributes of use that are true, such as `sign`. */
+  /** The usage attributes that are true, such as `sign`. */
   readonly uses: readonly string[]
-  /** The attributes of use on which the cluster's HSMs disagree. */
+  /** The usage attributes on which the cluster's HSMs disagree. */
   readonly inconsistent: readonly string[]
   /** True unless the listing shows that only some HSMs have the key. */
   readonly isOnEveryHsm: boolean
@@ -251,8 +264,9 @@ export interface TokenKey {
 
 /** How many admins must approve each kind of operation. 0 and 1 mean that no approval is needed. */
 export interface Quorum {
-  /** For changing a password and for creating a user. */
+  /** The quorum for changing a password and for creating a user. */
   readonly change: number
+  /** The quorum for copying a user to this target. */
   readonly replicate: number
 }
 
@@ -277,14 +291,14 @@ export type UtilityResult =
   | { readonly kind: 'unknown'; readonly text: string }
 
 /** Tells whether a write was refused because its user is logged in. */
-export function isRefusedAsLoggedIn(answer: UtilityResult | null): boolean {
-  return answer?.kind === 'refused' && answer.reason === 'user-logged-in'
+export function isRefusedAsLoggedIn(result: UtilityResult | null): boolean {
+  return result?.kind === 'refused' && result.reason === 'user-logged-in'
 }
 
 /**
  * Tells whether the message of a failed login suggests a wrong password or a locked user.
- * Source: CMU says `RET_USER_LOGIN_FAILURE`. CloudHSM CLI's message isn't known, but the same SDK in
- * Java says "Incorrect authentication credentials".
+ * Source: CMU says `RET_USER_LOGIN_FAILURE`. CloudHSM CLI's message isn't known, but the same SDK
+ * in Java says "Incorrect authentication credentials".
  */
 export function indicatesBadPassword(text: string): boolean {
   return /credential|password|authenticat|login.?failure|\blocked\b/i.test(text)
@@ -302,6 +316,7 @@ export type RefusalReason =
 
 /** A quorum or MFA token: a file that the utility wrote to be signed. */
 export interface UnsignedToken {
+  /** The content of the file. */
   readonly file: Uint8Array
   /** The SHA-256 digests to sign, 32 bytes each: one for all HSMs, or one for each HSM. */
   readonly digests: readonly Uint8Array[]
@@ -355,6 +370,7 @@ const FAILURES = {
 /** Why a session broke. `FAILURES` explains the values. */
 export type HsmFailureKind = keyof typeof FAILURES
 
+/** The default remedy for each kind of failure that has one. */
 const REMEDIES: Partial<Record<HsmFailureKind, string>> = {
   'not-responding': 'If the HSMs are only slow, raise response-timeout in lockstep.yaml.',
   'turned-away':
@@ -372,6 +388,7 @@ export class HsmFailure extends LockstepError {
   override readonly name = 'HsmFailure'
 
   /**
+   * Creates the error, with the code and the headline that `FAILURES` has for its kind.
    * @param details what was seen
    * @param where the cluster, and only those HSMs that are known to be at fault, which may be none
    */
@@ -381,14 +398,14 @@ export class HsmFailure extends LockstepError {
     readonly where: HsmLocation,
     remedy = REMEDIES[kind],
   ) {
-    const [code, words] = FAILURES[kind]
-    super(code, new Message(`${words} ${formatLocation(where)}`, ...details), remedy)
+    const [code, headline] = FAILURES[kind]
+    super(code, new Message(`${headline} ${formatLocation(where)}`, ...details), remedy)
   }
 }
 
 /**
- * Thrown by parsers for output in an unknown format, because lockstep never guesses what output
- * means. `Dialog` turns it into the `HsmFailure` `not-understood`.
+ * The error that parsers throw for output in an unknown format, because lockstep never guesses what
+ * output means. `Dialog` turns it into the `HsmFailure` `not-understood`.
  */
 export class UnexpectedOutputError extends Error {
   override readonly name = 'UnexpectedOutputError'
@@ -396,14 +413,14 @@ export class UnexpectedOutputError extends Error {
 
 /**
  * Validates what a utility printed or wrote against a schema, and returns the parsed data.
- * @throws {UnexpectedOutputError} with `failure` and the first field that doesn't match
+ * @throws {UnexpectedOutputError} with `errorPrefix` and the first field that doesn't match
  */
-export function parseOutput<T>(form: ZodType<T>, data: unknown, failure: string): T {
-  const result = form.safeParse(data)
+export function parseOutput<T>(schema: ZodType<T>, data: unknown, errorPrefix: string): T {
+  const result = schema.safeParse(data)
   if (result.success) return result.data
   const [issue] = result.error.issues
   throw new UnexpectedOutputError(
-    `${failure}: ${['data', ...(issue?.path ?? [])].join('.')}: ${issue?.message}`,
+    `${errorPrefix}: ${['data', ...(issue?.path ?? [])].join('.')}: ${issue?.message}`,
   )
 }
 

@@ -7,16 +7,16 @@ import type { HsmClient, HsmSession } from './hsm-client.js'
 import type { Target } from './target.js'
 
 /**
- * How long a target may take to answer the test of a session. A firewall can drop a connection
- * without a word, and applications may be stopped, so this is much less than the response timeout.
+ * How long a target may take to answer a ping. It's much less than the response timeout, because a
+ * firewall can drop a connection silently, and applications may be stopped while we wait.
  */
-const PING_MS = 5_000
+const PING_TIMEOUT_MS = 5_000
 
 /** What a session is for: an admin's writes, or the logins that verify a user's password. */
-type Role = 'user' | 'admin'
+type SessionRole = 'user' | 'admin'
 
 interface PooledSession {
-  readonly role: Role
+  readonly role: SessionRole
   readonly targets: readonly Target[]
   readonly session: Promise<HsmSession>
 }
@@ -27,7 +27,10 @@ interface PooledSession {
 export class SessionPool {
   readonly #sessions = new Map<string, PooledSession>()
 
-  /** @param operator its signal interrupts the sessions, as described at `HsmClient.open` */
+  /**
+   * Creates an empty pool.
+   * @param io its signal interrupts the sessions, as described at `HsmClient.open`
+   */
   constructor(
     readonly client: HsmClient,
     private readonly io: Pick<Io, 'signal'>,
@@ -38,32 +41,32 @@ export class SessionPool {
    * separate sessions, because an admin stays logged in. A session that has failed isn't replaced
    * until `closeBroken` or `close` is called.
    */
-  get(role: Role, targets: readonly Target[]): Promise<HsmSession> {
+  get(role: SessionRole, targets: readonly Target[]): Promise<HsmSession> {
     const open = () => ({ role, targets, session: this.client.open(targets, this.io.signal) })
     return getOrCreate(this.#sessions, JSON.stringify([role, targets]), open).session
   }
 
   /**
-   * Tests the open sessions with these clusters, all at once, and closes those that no longer reach
+   * Pings the open sessions with these clusters, all at once, and closes those that no longer reach
    * every HSM. An idle connection may have been dropped.
-   * @param role tests only the sessions of this role, if given
+   * @param role pings only the sessions of this role, if given
    * @returns whether it has closed any
    */
   async closeBroken(
     clusters: readonly { clusterId: ClusterId }[],
     clock: Clock,
-    role?: Role,
+    role?: SessionRole,
   ): Promise<boolean> {
     const ids = clusters.map(({ clusterId }) => clusterId)
-    const tests = [...this.#sessions]
+    const pings = [...this.#sessions]
       .filter(([, pooled]) => role === undefined || pooled.role === role)
       .filter(([, { targets }]) => targets.some(({ clusterId }) => ids.includes(clusterId)))
       .map(async ([key, pooled]) => {
-        if (await answers(pooled, clock)) return false
+        if (await isResponsive(pooled, clock)) return false
         await this.#close(key)
         return true
       })
-    return (await settleAll(tests)).includes(true)
+    return (await settleAll(pings)).includes(true)
   }
 
   /** Ends all sessions. It never throws, and `get` opens new ones afterward. */
@@ -78,15 +81,15 @@ export class SessionPool {
   }
 }
 
-/** Tells whether each of a session's targets answers in time. */
-async function answers({ targets, session }: PooledSession, clock: Clock): Promise<boolean> {
+/** Pings each of a session's targets, and tells whether all of them answer in time. */
+async function isResponsive({ targets, session }: PooledSession, clock: Clock): Promise<boolean> {
   for (const target of targets) {
-    const ended = new AbortController()
-    const ping = catchExpected(session.then((open) => open.ping(target)))
+    const timer = new AbortController()
+    const ping = catchExpected(session.then((openSession) => openSession.ping(target)))
     const hasAnswered = await Promise.race([
       ping.then((result) => !(result instanceof LockstepError)),
-      clock.wait(PING_MS, ended.signal).then(() => false),
-    ]).finally(() => ended.abort())
+      clock.wait(PING_TIMEOUT_MS, timer.signal).then(() => false),
+    ]).finally(() => timer.abort())
     if (!hasAnswered) return false
   }
   return true

@@ -36,11 +36,14 @@ export function activeTargets(
 export function clusterTarget(cluster: Cluster, skip = Skip.NOTHING): Target {
   const { clusterId, region, leavingHsmIds = [] } = cluster
   const hsms = activeHsms(cluster, skip)
-  const others = hsmIdsOf([cluster]).filter((id) => !hsms.some(({ hsmId }) => hsmId === id))
-  return { id: clusterId, clusterId, region, hsms, ignored: [...others, ...leavingHsmIds] }
+  const otherHsmIds = hsmIdsOf([cluster]).filter((id) => !hsms.some(({ hsmId }) => hsmId === id))
+  return { id: clusterId, clusterId, region, hsms, ignored: [...otherHsmIds, ...leavingHsmIds] }
 }
 
-/** Splits the HSMs of one cluster into the targets of a utility. */
+/**
+ * Splits the HSMs of one cluster into targets: one for the whole cluster with CloudHSM CLI, and one
+ * for each HSM with CMU. A cluster without HSMs has no targets.
+ */
 export function targetsOf(utility: UtilityName, cluster: Omit<Target, 'id'>): readonly Target[] {
   if (cluster.hsms.length === 0) return []
   if (capabilitiesOf(utility).target === 'cluster') return [{ ...cluster, id: cluster.clusterId }]
@@ -67,6 +70,10 @@ export interface HsmLocation {
   readonly hsmIds: readonly HsmId[]
 }
 
+/**
+ * Returns a target's Region, cluster and HSM IDs, for a message or an event. Ignored HSMs are left
+ * out.
+ */
 export function locationOf({ region, clusterId, hsms }: Target): HsmLocation {
   return {
     region,
@@ -88,7 +95,10 @@ export function formatTarget(target: Target): string {
   return formatLocation(locationOf(target))
 }
 
-/** Writes `5 HSMs` or `2 clusters`, so that a verdict claims no more than its logins have reached. */
+/**
+ * Formats the number of targets as `5 HSMs` or `2 clusters`, depending on the kind of their IDs. A
+ * result thus claims no more than its logins have reached.
+ */
 export function formatTargetCount(ids: readonly string[]): string {
   return pluralize(ids.length, ids.some(isHsmId) ? 'HSM' : 'cluster')
 }

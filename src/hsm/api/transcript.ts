@@ -3,7 +3,7 @@ import { VERSION } from '../../core/version.js'
 import type { TerminalDriver } from '../pty/terminal-driver.js'
 
 /** A program that is running or has ended. */
-type Recorded = Pick<TerminalDriver<string>, 'exitCode' | 'history' | 'turns'>
+type RecordedProgram = Pick<TerminalDriver<string>, 'exitCode' | 'history' | 'turns'>
 
 /**
  * A record of the dialogs with AWS's utilities, for a bug report (`--transcript`). Passwords are
@@ -13,10 +13,11 @@ type Recorded = Pick<TerminalDriver<string>, 'exitCode' | 'history' | 'turns'>
  * IDs come from the sessions' temporary configs, and may differ from those in the host's config.
  */
 export class Transcript {
-  readonly runs: { heading: string; program: Recorded }[] = []
+  /** The programs in the order of their start. `heading` has the time and the command line. */
+  readonly runs: { heading: string; program: RecordedProgram }[] = []
 
   /** Adds a program that has just been started. */
-  add(commandLine: string, program: Recorded): void {
+  add(commandLine: string, program: RecordedProgram): void {
     this.runs.push({
       heading: `# ${new Date().toISOString()}\n$ ${printable(commandLine)}`,
       program,

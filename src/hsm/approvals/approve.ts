@@ -22,7 +22,7 @@ import {
 import { readPrivateKey, signDigest } from './rsa.js'
 
 /** CloudHSM CLI's token for a change to users. Older releases don't name the service. */
-const USER_TOKEN = z.object({
+const userTokenSchema = z.object({
   service: z.literal('user-management').optional(),
   approval_data: z.base64(),
 })
@@ -46,7 +46,7 @@ export async function approveRequests(
   io: Io,
 ): Promise<string[]> {
   const keys = new Map<string, Promise<KeyObject>>()
-  const written: string[] = []
+  const signaturePaths: string[] = []
   for (const request of await readRequests(folder, approver.name)) {
     const paths = requestPathsOf(folder, approver.name, request)
     const digests = digestsOf(request)
@@ -63,10 +63,10 @@ export async function approveRequests(
     )
     if (!(await approver.confirm(request))) continue
     const lines = digests.map((digest) => `${signDigest(key, digest).toString('base64')}\n`)
-    await writeFileAtomically(paths.answer, lines.join(''))
-    written.push(paths.answer)
+    await writeFileAtomically(paths.signature, lines.join(''))
+    signaturePaths.push(paths.signature)
   }
-  return written
+  return signaturePaths
 }
 
 /**
@@ -78,7 +78,7 @@ async function readRequests(folder: string, name: string) {
     throw fileError(error, 'read', folder)
   })
   const requests = []
-  for (const file of files.filter((one) => one.startsWith(`${name.toLowerCase()}-`))) {
+  for (const file of files.filter((fileName) => fileName.startsWith(`${name.toLowerCase()}-`))) {
     const text = await readUntrustedFile(join(folder, file))
     const { data } = signingRequestSchema.safeParse(parseJson(text ?? ''))
     if (data && Date.parse(data.expiresAt) > Date.now()) requests.push(data)
@@ -103,7 +103,7 @@ function digestsOf({ kind, token }: SigningRequest): readonly Uint8Array[] | nul
       tryOrNull(() => cli.readCliMfaToken(file).digests) ??
       tryOrNull(() => cmu.readCmuMfaToken(file).digests)
     )
-  const { data } = USER_TOKEN.safeParse(parseJson(file.toString()))
+  const { data } = userTokenSchema.safeParse(parseJson(file.toString()))
   // CloudHSM CLI wraps the token's binary records in JSON. CMU's file is just the records.
   const records = data ? Buffer.from(data.approval_data, 'base64') : file
   return mayBeUserRecords(records) ? [sha256(records)] : null

@@ -29,7 +29,8 @@ import {
 } from './rsa.js'
 import { formatSigners, type RequiredSigners, type Signer, type Signers } from './signers.js'
 
-const POLL_MS = 500
+/** How often to look for a person's signature file. */
+const POLL_INTERVAL_MS = 500
 
 /** What a signer is asked. The signal aborts once its answer is no longer needed. */
 interface SignInput {
@@ -40,22 +41,22 @@ interface SignInput {
 
 /**
  * Asks one signer. It returns a valid signature for each digest, or throws. The result is ignored
- * once the question's signal has aborted.
+ * once the input's signal has aborted.
  */
-type Sign = (question: SignInput) => Promise<Buffer[]>
+type Sign = (signInput: SignInput) => Promise<Buffer[]>
 
 /**
  * Collects one run's quorum and MFA signatures from key files, commands and people. The methods
  * throw `LockstepError`.
  */
 export class SignatureCollector {
-  readonly #opened = new Map<Signer, Promise<Sign>>()
+  readonly #signFunctions = new Map<Signer, Promise<Sign>>()
 
   constructor(
     readonly signers: Signers,
     readonly clock: Clock,
     private readonly io: Io,
-    private readonly run: typeof runShell,
+    private readonly runCommand: typeof runShell,
   ) {}
 
   /**
@@ -63,10 +64,10 @@ export class SignatureCollector {
    * function that asks the signer, without asking for a signature yet.
    */
   open(signer: Signer): Promise<Sign> {
-    return getOrCreate(this.#opened, signer, async (): Promise<Sign> => {
+    return getOrCreate(this.#signFunctions, signer, async (): Promise<Sign> => {
       const { kind, value } = signer
       const publicKey = await readPublicKey(signer)
-      if (kind === 'command') return (question) => this.#askCommand(signer, publicKey, question)
+      if (kind === 'command') return (signInput) => this.#askCommand(signer, publicKey, signInput)
       if (kind === 'file') {
         const privateKey = await readPrivateKey(value, publicKey, this.io)
         return async ({ digests }) => digests.map((digest) => signDigest(privateKey, digest))
@@ -77,7 +78,7 @@ export class SignatureCollector {
       } catch (error) {
         throw fileError(error, 'write', value)
       }
-      return (question) => this.#askPerson(signer, publicKey, question)
+      return (signInput) => this.#askPerson(signer, publicKey, signInput)
     })
   }
 
@@ -95,9 +96,9 @@ export class SignatureCollector {
     const { clock, io } = this
     const token = Buffer.from(file).toString('base64')
     const request = { kind: required.kind, purpose, expiresAt: isoTime(until), token }
-    const over = new AbortController()
-    const signal = AbortSignal.any([over.signal, io.signal])
-    const signed = new Map<string, Buffer[]>()
+    const controller = new AbortController()
+    const signal = AbortSignal.any([controller.signal, io.signal])
+    const signaturesByName = new Map<string, Buffer[]>()
     const failures: Message[] = []
     const maxFailures = required.signers.length - required.count
 
@@ -113,21 +114,22 @@ export class SignatureCollector {
       if (answer instanceof LockstepError) {
         failures.push(answer.text.withPrefix(`${signer.name} can't sign: `))
       } else {
-        signed.set(signer.name, answer)
+        signaturesByName.set(signer.name, answer)
       }
-      if (signed.size === required.count || failures.length > maxFailures) over.abort()
+      if (signaturesByName.size === required.count || failures.length > maxFailures)
+        controller.abort()
     })
-    const timeout = clock.wait(until - clock.now(), signal).then(() => over.abort())
-    await Promise.all([timeout, ...answers]).finally(() => over.abort())
+    const timeout = clock.wait(until - clock.now(), signal).then(() => controller.abort())
+    await Promise.all([timeout, ...answers]).finally(() => controller.abort())
 
     throwIfInterrupted(io.signal)
-    const [first, ...others] = failures
-    if (first && failures.length > maxFailures) {
-      const lines = others.flatMap((other) => other.lines)
-      throw new LockstepError('APPROVAL_NEEDED', first.withDetails(...lines))
+    const [firstFailure, ...otherFailures] = failures
+    if (firstFailure && failures.length > maxFailures) {
+      const lines = otherFailures.flatMap((failure) => failure.lines)
+      throw new LockstepError('APPROVAL_NEEDED', firstFailure.withDetails(...lines))
     }
     for (const message of failures) io.report({ type: 'warning', message })
-    return signed.size === required.count ? signed : null
+    return signaturesByName.size === required.count ? signaturesByName : null
   }
 
   #notifyPeople(required: RequiredSigners, request: SigningRequest): void {
@@ -146,6 +148,10 @@ export class SignatureCollector {
     })
   }
 
+  /**
+   * Runs a signer's command once for each digest, which it gets on its standard input. The command
+   * may print the signature as raw bytes or in base64.
+   */
   async #askCommand(
     { value }: Signer,
     publicKey: string,
@@ -154,7 +160,7 @@ export class SignatureCollector {
     const variables = { LOCKSTEP_PURPOSE: request.purpose }
     const signatures: Buffer[] = []
     for (const input of digests) {
-      const { error, output } = await this.run(value, { input, variables, signal })
+      const { error, output } = await this.runCommand(value, { input, variables, signal })
       if (error !== null) throw new LockstepError('APPROVAL_NEEDED', `the command ${error}`)
       const isRaw = output.length === SIGNATURE_BYTES
       signatures.push(isRaw ? output : Buffer.from(output.toString(), 'base64'))
@@ -180,22 +186,22 @@ export class SignatureCollector {
     try {
       let hasWarned = false
       while (!signal.aborted) {
-        const answer = await readUntrustedFile(paths.answer)
+        const answer = await readUntrustedFile(paths.signature)
         const lines = answer?.split('\n', digests.length) ?? []
         const signatures = lines.map((line) => Buffer.from(line, 'base64'))
         if (verifySignatures(signatures, digests, publicKey)) return signatures
         if (answer !== null && !hasWarned) {
           this.io.report({
             type: 'warning',
-            message: `${paths.answer} can't be read, or isn't a valid signature`,
+            message: `${paths.signature} can't be read, or isn't a valid signature`,
           })
           hasWarned = true
         }
-        await this.clock.wait(POLL_MS, signal)
+        await this.clock.wait(POLL_INTERVAL_MS, signal)
       }
       return []
     } finally {
-      await Promise.allSettled([unlink(paths.request), unlink(paths.answer)])
+      await Promise.allSettled([unlink(paths.request), unlink(paths.signature)])
     }
   }
 }

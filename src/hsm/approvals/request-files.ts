@@ -35,7 +35,7 @@ export function requestCodeOf({ kind, purpose, expiresAt, token }: SigningReques
 /** Returns the paths of a person's request file and signature file. */
 export function requestPathsOf(folder: string, name: string, request: SigningRequest) {
   const stem = join(folder, `${name.toLowerCase()}-${requestCodeOf(request)}`)
-  return { request: `${stem}.json`, answer: `${stem}.sig` }
+  return { request: `${stem}.json`, signature: `${stem}.sig` }
 }
 
 /**

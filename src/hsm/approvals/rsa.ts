@@ -20,7 +20,7 @@ export const SIGNATURE_BYTES = 256
 /** The bytes before a SHA-256 digest in a signature. Source: RFC 8017, section 9.2, note 1. */
 const DIGEST_INFO = Buffer.from('3031300d060960864801650304020105000420', 'hex')
 
-/** Signs as `openssl pkeyutl -sign -pkeyopt digest:sha256` does. */
+/** Signs a SHA-256 digest, as `openssl pkeyutl -sign -pkeyopt digest:sha256` does. */
 export function signDigest(privateKey: KeyObject, digest: Uint8Array): Buffer {
   return privateEncrypt(privateKey, Buffer.concat([DIGEST_INFO, digest]))
 }
@@ -31,8 +31,12 @@ export function verifySignatures(
   digests: readonly Uint8Array[],
   publicKey: string,
 ): boolean {
-  const signed = tryOrNull(() => signatures.map((one) => publicDecrypt(publicKey, one)))
-  return digests.every((digest, at) => signed?.[at]?.equals(Buffer.concat([DIGEST_INFO, digest])))
+  const payloads = tryOrNull(() =>
+    signatures.map((signature) => publicDecrypt(publicKey, signature)),
+  )
+  return digests.every((digest, index) =>
+    payloads?.[index]?.equals(Buffer.concat([DIGEST_INFO, digest])),
+  )
 }
 
 /**

@@ -25,9 +25,9 @@ import {
 } from './signers.js'
 
 /** How long one login or write waits for its signatures. */
-const WAIT_MS = 30 * 60_000
+const SIGNING_TIMEOUT_MS = 30 * 60_000
 /** Time reserved before a token expires, for confirming the leases and sending the write. */
-const MARGIN_MS = 15_000
+const EXPIRY_MARGIN_MS = 15_000
 
 /** Returns a client whose sessions get the signatures that an admin's logins and writes need. */
 export function withApprovals(
@@ -73,7 +73,7 @@ class ApprovingSession implements HsmSession {
    * retried every few seconds, and reuses the approval so that the approvers needn't sign each
    * time.
    */
-  #unspent: Approval | null = null
+  #unusedApproval: Approval | null = null
 
   constructor(
     private readonly session: UtilitySession,
@@ -131,7 +131,7 @@ class ApprovingSession implements HsmSession {
       target,
       action: `set the password of ${formatUser(user)}`,
       options,
-      send: (approved) => this.session.setPassword(target, user, password, approved),
+      send: (approvedOptions) => this.session.setPassword(target, user, password, approvedOptions),
     })
   }
 
@@ -140,7 +140,7 @@ class ApprovingSession implements HsmSession {
       target,
       action: `create ${formatUser(user)}`,
       options,
-      send: (approved) => this.session.createUser(target, user, password, approved),
+      send: (approvedOptions) => this.session.createUser(target, user, password, approvedOptions),
     })
   }
 
@@ -154,7 +154,7 @@ class ApprovingSession implements HsmSession {
       target,
       action: `sync ${formatUser(user)}`,
       options,
-      send: (approved) => this.session.replicate(from, target, user, approved),
+      send: (approvedOptions) => this.session.replicate(from, target, user, approvedOptions),
     })
   }
 
@@ -172,16 +172,17 @@ class ApprovingSession implements HsmSession {
     token: UnsignedToken,
   ): Promise<Buffer[]> {
     const { collector } = this
-    const signed = await collector.collect(
+    const signaturesByName = await collector.collect(
       required,
       purpose,
       token,
-      collector.clock.now() + WAIT_MS,
+      collector.clock.now() + SIGNING_TIMEOUT_MS,
     )
-    if (signed === null) throw notSigned(required)
-    return [...signed.values()].flat()
+    if (signaturesByName === null) throw signingTimeoutError(required)
+    return [...signaturesByName.values()].flat()
   }
 
+  /** Sends a write, after collecting its approvals if the target has a quorum. */
   async #write(service: keyof Quorum, write: Write): Promise<UtilityResult> {
     const { target } = write
     const quorum = await this.readQuorum(target)
@@ -192,28 +193,29 @@ class ApprovingSession implements HsmSession {
     if (required === null) return write.send(write.options)
 
     const purpose = this.#purposeOf(target, write.action)
-    if (this.#unspent?.purpose === purpose) {
-      const answer = await this.#send(write, this.#unspent)
+    if (this.#unusedApproval?.purpose === purpose) {
+      const result = await this.#send(write, this.#unusedApproval)
       // After any other failure, get a new approval: the token may have expired, or an HSM may have
       // used it up.
-      if (answer.kind === 'done' || answer.kind === 'unknown' || isRefusedAsLoggedIn(answer))
-        return answer
+      if (result.kind === 'done' || result.kind === 'unknown' || isRefusedAsLoggedIn(result))
+        return result
     }
     return this.#send(write, await this.#getApproval(target, service, required, purpose))
   }
 
   async #send({ send, options }: Write, approval: Approval): Promise<UtilityResult> {
-    const answer = await send({
+    const result = await send({
       approval: approval.token,
       beforeSend: (command) => options.beforeSend(command, approval.names),
     })
-    this.#unspent = isRefusedAsLoggedIn(answer) ? approval : null
-    return answer
+    this.#unusedApproval = isRefusedAsLoggedIn(result) ? approval : null
+    return result
   }
 
   /**
    * Generates a quorum token, collects its signatures and submits them. A token usually expires
-   * before `WAIT_MS` has passed. A new token is then generated, and every approver must sign again.
+   * before `SIGNING_TIMEOUT_MS` has passed. A new token is then generated, and every approver must
+   * sign again.
    */
   async #getApproval(
     target: Target,
@@ -222,26 +224,31 @@ class ApprovingSession implements HsmSession {
     purpose: string,
   ): Promise<Approval> {
     const { clock } = this.collector
-    const end = clock.now() + WAIT_MS
-    while (clock.now() < end) {
+    const deadline = clock.now() + SIGNING_TIMEOUT_MS
+    while (clock.now() < deadline) {
       const token = await this.session.requestApproval(target, service, this.#adminOf(target))
-      const expiry = clock.now() + Math.max(token.leftMs - MARGIN_MS, MARGIN_MS)
-      const signed = await this.collector.collect(required, purpose, token, Math.min(expiry, end))
-      if (signed === null) continue
-      const signatures = [...signed].flatMap(([name, own]) =>
-        own.map((signature) => ({ name, signature })),
+      const expiry = clock.now() + Math.max(token.leftMs - EXPIRY_MARGIN_MS, EXPIRY_MARGIN_MS)
+      const signaturesByName = await this.collector.collect(
+        required,
+        purpose,
+        token,
+        Math.min(expiry, deadline),
       )
-      const answer = await this.session.approve(target, token, signatures)
-      if (answer.kind === 'done') return { token, names: [...signed.keys()], purpose }
+      if (signaturesByName === null) continue
+      const signatures = [...signaturesByName].flatMap(([name, signerSignatures]) =>
+        signerSignatures.map((signature) => ({ name, signature })),
+      )
+      const result = await this.session.approve(target, token, signatures)
+      if (result.kind === 'done') return { token, names: [...signaturesByName.keys()], purpose }
       throw new LockstepError(
         'APPROVAL_NEEDED',
         new Message(
           `${formatTarget(target)} didn't accept the signatures`,
-          new Quotation(answer.text),
+          new Quotation(result.text),
         ),
       )
     }
-    throw notSigned(required)
+    throw signingTimeoutError(required)
   }
 
   async #requiredSignersFor(target: Target, count: number): Promise<RequiredSigners | null> {
@@ -250,6 +257,7 @@ class ApprovingSession implements HsmSession {
     return requireQuorumSigners({ target, users }, count, this.collector.signers)
   }
 
+  /** Returns the sentence that tells signers what they are asked to allow. */
   #purposeOf(target: Target, action: string): string {
     return `${formatUser(this.#adminOf(target))} wants to ${action} on ${formatTarget(target)}.`
   }
@@ -261,9 +269,9 @@ class ApprovingSession implements HsmSession {
   }
 }
 
-function notSigned(required: RequiredSigners): LockstepError {
+function signingTimeoutError(required: RequiredSigners): LockstepError {
   return new LockstepError(
     'APPROVAL_NEEDED',
-    `gave up after ${formatDuration(WAIT_MS)} of waiting for ${formatSigners(required)} to sign`,
+    `gave up after ${formatDuration(SIGNING_TIMEOUT_MS)} of waiting for ${formatSigners(required)} to sign`,
   )
 }

@@ -32,11 +32,11 @@ export interface RequiredSigners {
 export function requireMfaSigner(
   { target, users }: UserListing,
   admin: HsmUserRef,
-  all?: Signers,
+  allSigners?: Signers,
 ): RequiredSigners | null {
   const row = findUser(users, admin)
   if (!row?.mfa && !row?.inconsistent.includes('mfa')) return null
-  const signer = all?.adminMfa.find(({ name }) => sameName(name, admin.name))
+  const signer = allSigners?.adminMfa.find(({ name }) => sameName(name, admin.name))
   if (signer) return { kind: 'mfa', count: 1, signers: [signer] }
   const message = `${formatUser(admin)} needs MFA on ${formatTarget(target)}`
   throw new LockstepError(
@@ -53,23 +53,23 @@ export function requireMfaSigner(
 export function requireQuorumSigners(
   { target, users }: UserListing,
   count: number,
-  all?: Signers,
+  allSigners?: Signers,
 ): RequiredSigners | null {
   if (count <= 1) return null
-  const registered = users.filter((user) => user.type !== 'CU' && user.mofnPubKey)
-  const signers = registered.flatMap(
-    (user) => all?.approvers.find(({ name }) => sameName(name, user.name)) ?? [],
+  const adminsWithKey = users.filter((user) => user.type !== 'CU' && user.mofnPubKey)
+  const signers = adminsWithKey.flatMap(
+    (user) => allSigners?.approvers.find(({ name }) => sameName(name, user.name)) ?? [],
   )
   if (signers.length >= count) return { kind: 'quorum', count, signers }
   const message = `${formatTarget(target)} needs a quorum of ${count} admins`
   throw new LockstepError(
     'APPROVAL_NEEDED',
     message,
-    `Admins with a registered quorum key: ${registered.map(({ name }) => name).join(', ') || 'none'}. In lockstep.yaml, list at least ${count} of these admins under approvers, each with a public-key and a signer.`,
+    `Admins with a registered quorum key: ${adminsWithKey.map(({ name }) => name).join(', ') || 'none'}. In lockstep.yaml, list at least ${count} of these admins under approvers, each with a public-key and a signer.`,
   )
 }
 
-/** Returns `alice and bob`, or `2 of alice, bob and carol`. */
+/** Formats who must sign, as `alice and bob` or as `2 of alice, bob and carol`. */
 export function formatSigners({ count, signers }: RequiredSigners): string {
   const names = formatList(signers.map(({ name }) => name))
   return count < signers.length ? `${count} of ${names}` : names
@@ -77,7 +77,7 @@ export function formatSigners({ count, signers }: RequiredSigners): string {
 
 /**
  * Returns the sentences for a plan that say who must sign, and how often.
- * @param needs the required signers of all targets
+ * @param requiredSigners who must sign, with separate entries for each target
  * @param writes the number of writes on each target
  */
 export function describeRequiredSigners(
@@ -88,10 +88,10 @@ export function describeRequiredSigners(
     requiredSigners,
     (required) => `${required.kind} ${formatSigners(required)}`,
   )
-  return [...groups.values()].map((alike) => {
-    const who = formatSigners(alike[0])
-    return alike[0].kind === 'mfa'
-      ? `For MFA, ${who} must sign at least ${pluralize(alike.length, 'login')}.`
-      : `For the quorum, ${who} must sign at least ${pluralize(alike.length * writes, 'change')}.`
+  return [...groups.values()].map((group) => {
+    const names = formatSigners(group[0])
+    return group[0].kind === 'mfa'
+      ? `For MFA, ${names} must sign at least ${pluralize(group.length, 'login')}.`
+      : `For the quorum, ${names} must sign at least ${pluralize(group.length * writes, 'change')}.`
   })
 }

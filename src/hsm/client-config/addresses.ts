@@ -17,34 +17,35 @@ interface AddressOptions {
   readonly hostnames?: readonly string[]
   /** All clusters that AWS has listed, to detect an IPv4 address that two HSMs share. */
   readonly listedClusters?: readonly Pick<Cluster, 'hsms'>[]
+  /** Replaces the TCP connection in tests. */
   readonly connect?: typeof tryConnection
 }
 
-/** A connection that takes longer counts as timed out. */
-const CONNECT_MS = 3_000
+/** How long a TCP connection may take before it counts as timed out. */
+const CONNECT_TIMEOUT_MS = 3_000
 
 /**
- * Finds the address at which an HSM accepts TCP connections. Both are tried at once, but the second
- * counts only if the preferred one fails. In a race, a nearer host in another network could win with
- * the same private IPv4 address.
+ * Finds the address at which an HSM accepts TCP connections. Its IPv4 and IPv6 addresses are tried
+ * at once, but the second choice counts only if the preferred one fails. If the faster one won, we
+ * could choose a nearer host in another network that has the same private IPv4 address.
  * @returns the address that answered, with empty `failures`. If none answered, the preferred
- * address, with one failure for each address.
+ *   address, with one failure for each address.
  */
 export async function findReachableAddress(
   hsm: HsmEndpoint,
   { port, hostnames = [], listedClusters = [], connect = tryConnection }: AddressOptions,
 ): Promise<{ readonly address: EniIp; readonly failures: readonly string[] }> {
   const addresses = addressesByPreference(hsm, hostnames, listedClusters)
-  const ended = new AbortController()
+  const controller = new AbortController()
   const attempts = addresses.map((address) => ({
     address,
-    outcome: connect(address, port, ended.signal),
+    outcome: connect(address, port, controller.signal),
   }))
   const failures: string[] = []
   for (const { address, outcome } of attempts) {
     const fault = await outcome
     if (fault === null) {
-      ended.abort()
+      controller.abort()
       return { address, failures: [] }
     }
     failures.push(`${address} ${fault}`)
@@ -52,6 +53,7 @@ export async function findReachableAddress(
   return { address: addresses[0], failures }
 }
 
+/** Returns an HSM's addresses, with the preferred one first. */
 function addressesByPreference(
   hsm: HsmEndpoint,
   hostnames: readonly string[],
@@ -62,11 +64,11 @@ function addressesByPreference(
   // If networks overlap, two HSMs can share an IPv4 address, and a utility doesn't say which
   // cluster it has reached. So prefer IPv6, unless the client config lists the IPv4 address.
   const isShared = listedClusters.some(({ hsms }) =>
-    hsms.some((other) => other.eniIp === eniIp && other.eniIpV6 !== eniIpV6),
+    hsms.some((otherHsm) => otherHsm.eniIp === eniIp && otherHsm.eniIpV6 !== eniIpV6),
   )
   if (isShared && !hostnames.includes(eniIp)) return [eniIpV6, eniIp]
-  const model = hostnames.find((hostname) => hasAddress(hsm, hostname)) ?? hostnames[0]
-  return model?.includes(':') ? [eniIpV6, eniIp] : [eniIp, eniIpV6]
+  const configuredHostname = hostnames.find((hostname) => hasAddress(hsm, hostname)) ?? hostnames[0]
+  return configuredHostname?.includes(':') ? [eniIpV6, eniIp] : [eniIp, eniIpV6]
 }
 
 /**
@@ -105,7 +107,7 @@ export function isHostname(text: string): boolean {
  */
 function tryConnection(host: string, port: number, signal: AbortSignal): Promise<string | null> {
   return new Promise((resolve) => {
-    const socket = createConnection({ host, port, signal, timeout: CONNECT_MS })
+    const socket = createConnection({ host, port, signal, timeout: CONNECT_TIMEOUT_MS })
     const end = (fault: string | null) => {
       socket.destroy()
       resolve(fault)
@@ -113,7 +115,9 @@ function tryConnection(host: string, port: number, signal: AbortSignal): Promise
     socket.once('connect', () => end(null))
     // If this process was frozen, the timeout fires before Node sees a connection that is ready.
     // `setImmediate` lets that connection win.
-    socket.once('timeout', () => setImmediate(end, `doesn't answer within ${CONNECT_MS / 1000} s`))
+    socket.once('timeout', () =>
+      setImmediate(end, `doesn't answer within ${CONNECT_TIMEOUT_MS / 1000} s`),
+    )
     socket.on('error', ({ code }: NodeJS.ErrnoException) =>
       end(code === 'ECONNREFUSED' ? 'refuses connections' : `can't be reached (${code})`),
     )

@@ -25,7 +25,7 @@ export interface Certificates {
 /** Makes a path that appears in a client config absolute. */
 export type LocateFile = (path: string) => string
 
-/** Returns the absolute path in each setting whose name matches `keys`, by that name. */
+/** Picks the settings whose names match `keys`, and returns them with their paths made absolute. */
 export function filePathsIn(
   settings: object,
   keys: RegExp,
@@ -57,19 +57,21 @@ export function findCertificateFault(
     }
   }
   for (const path of Object.values(files).filter(isOnThisHost)) {
-    const [own] = readChain(path)
-    if (own === undefined || Date.parse(own.validTo) > now) continue
-    const day = formatDay(isoTime(Date.parse(own.validTo)))
+    const [clientCertificate] = readChain(path)
+    if (clientCertificate === undefined || Date.parse(clientCertificate.validTo) > now) continue
+    const day = formatDay(isoTime(Date.parse(clientCertificate.validTo)))
     const message = `this host's own certificate ${path} expired on ${day}`
     return new LockstepError('CLIENT_CONFIG_UNUSABLE', message)
   }
   if (!isOnThisHost(caFile)) return null
   if (checkIssuer(caFile, cluster) === false) {
-    return wrongCa(`${caFile} didn't issue the certificate of ${cluster?.clusterId}`)
+    return wrongCaError(`${caFile} didn't issue the certificate of ${cluster?.clusterId}`)
   }
   const expiry = readCaExpiry(caFile, cluster)
-  if (expiry === null) return wrongCa(`${caFile} has no PEM certificate`)
-  return Date.parse(expiry) <= now ? wrongCa(`${caFile} expired on ${formatDay(expiry)}`) : null
+  if (expiry === null) return wrongCaError(`${caFile} has no PEM certificate`)
+  return Date.parse(expiry) <= now
+    ? wrongCaError(`${caFile} expired on ${formatDay(expiry)}`)
+    : null
 }
 
 /**
@@ -96,15 +98,16 @@ export function checkIssuer(path: string, cluster: Cluster | undefined): boolean
 }
 
 /**
- * Tells whether a file can be expected on this host. A file in /opt/cloudhsm/etc can't be if that
- * folder is missing: the utility is then the simulator's, or runs in a container or elsewhere.
+ * Tells whether a file can be expected on this host. That is false only for a file in
+ * /opt/cloudhsm/etc on a host without that folder. The utility is then the simulator's, or runs in
+ * a container or elsewhere.
  */
 function isOnThisHost(path: string): boolean {
   const folder = dirname(DEFAULT_CA_FILE)
   return dirname(path) !== folder || existsSync(folder)
 }
 
-function wrongCa(message: string): LockstepError {
+function wrongCaError(message: string): LockstepError {
   return new LockstepError(
     'CLIENT_CONFIG_UNUSABLE',
     message,
@@ -120,10 +123,10 @@ function readChain(path: string): readonly X509Certificate[] {
 
 /** Tells whether a chain has the issuer of a cluster's certificate, or that certificate itself. */
 function hasIssued(chain: readonly X509Certificate[], pem: string): boolean {
-  const issued = new X509Certificate(pem)
+  const certificate = new X509Certificate(pem)
   return chain.some(
     (ca) =>
-      issued.fingerprint256 === ca.fingerprint256 ||
-      (issued.checkIssued(ca) && issued.verify(ca.publicKey)),
+      certificate.fingerprint256 === ca.fingerprint256 ||
+      (certificate.checkIssued(ca) && certificate.verify(ca.publicKey)),
   )
 }

@@ -7,10 +7,11 @@ import { DEFAULT_CA_FILE, filePathsIn, type LocateFile } from './certificates.js
 import type { ConfigEntry, KnownClusters, RoutedCluster } from './entries.js'
 import { HSM_PORTS } from './installation.js'
 
-/** A server without `enable` is enabled. */
+/** One HSM's address in the file. A server without `enable` is enabled. */
 const serverSchema = z.looseObject({ hostname: z.string(), enable: z.boolean().optional() })
 type CliServer = z.infer<typeof serverSchema>
 
+/** One element of the file's `clusters` list. */
 const elementSchema = z.looseObject({
   type: z.string(),
   cluster: z.looseObject({
@@ -49,7 +50,7 @@ const DEFAULTS = {
  */
 const FILE_KEYS = /_(path|file)$/
 
-/** Returns an entry for each cluster. */
+/** Returns a `ConfigEntry` for each cluster in a client config of CloudHSM CLI. */
 export function cliEntries({ clusters }: CliDocument, locate: LocateFile): ConfigEntry[] {
   return clusters.map(({ type, cluster }, position) => {
     const { cluster_id: clusterId, hsm_ca_file: caFile, servers, ...settings } = cluster
@@ -72,8 +73,8 @@ export function cliEntries({ clusters }: CliDocument, locate: LocateFile): Confi
  * one HSM. That is safe, because the check protects new keys, and a session creates none.
  * Source: AWS CloudHSM User Guide, `troubleshoot-key-availability-check`.
  */
-export function cliSessionClusters(members: readonly RoutedCluster[]): CliElement[] {
-  return members.map(newElement).map(({ type, cluster }) => {
+export function cliSessionClusters(clusters: readonly RoutedCluster[]): CliElement[] {
+  return clusters.map(newElement).map(({ type, cluster }) => {
     const options = { ...cluster.options, disable_key_availability_check: true }
     return { type, cluster: { ...cluster, options } }
   })
@@ -84,24 +85,24 @@ export function cliSessionClusters(members: readonly RoutedCluster[]): CliElemen
  * @param host the host's client config. Its logging settings are copied, because this account may
  * not be allowed to write AWS's default log file.
  */
-export function newCliConfig(members: readonly RoutedCluster[], host?: CliDocument): CliDocument {
-  return { clusters: members.map(newElement), logging: host?.['logging'] ?? DEFAULTS.logging }
+export function newCliConfig(clusters: readonly RoutedCluster[], host?: CliDocument): CliDocument {
+  return { clusters: clusters.map(newElement), logging: host?.['logging'] ?? DEFAULTS.logging }
 }
 
 /**
  * Returns a copy of `existing` that lists the current HSMs of these clusters. Unrelated clusters
  * are kept, because other programs may use them.
- * @param members the clusters, whose `entry` must have been read from `existing`
+ * @param clusters each one's `entry` must have been read from `existing`
  */
 export function updatedCliConfig(
-  members: readonly RoutedCluster[],
+  clusters: readonly RoutedCluster[],
   { family }: KnownClusters,
   existing: CliDocument,
 ): CliDocument {
-  const added = new Set(members)
+  const added = new Set(clusters)
   const kept: CliElement[] = []
   for (const [position, element] of existing.clusters.entries()) {
-    const owner = members.find(({ entry }) => entry.from === 'own' && entry.position === position)
+    const owner = clusters.find(({ entry }) => entry.from === 'own' && entry.position === position)
     if (owner !== undefined) {
       added.delete(owner)
       kept.push(updatedElement(element, owner))

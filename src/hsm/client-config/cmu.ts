@@ -36,6 +36,7 @@ const DEFAULTS = {
   },
 }
 
+/** Matches the settings of a server that name a file or a folder. */
 const FILE_KEYS = /^(CAfile|CApath|certificate|pkey)$/
 
 /**
@@ -66,8 +67,8 @@ export function numberedServers({ servers }: CmuDocument): string[] {
 }
 
 /** Returns the client config for one of lockstep's own sessions: exactly these HSMs, in order. */
-export function cmuSessionConfig(members: readonly RoutedCluster[]): CmuDocument {
-  return { scard: DEFAULTS.scard, servers: members.flatMap(serversOf) }
+export function cmuSessionConfig(clusters: readonly RoutedCluster[]): CmuDocument {
+  return { scard: DEFAULTS.scard, servers: clusters.flatMap(serversOf) }
 }
 
 /**
@@ -78,26 +79,30 @@ export function cmuSessionConfig(members: readonly RoutedCluster[]): CmuDocument
  * keep the family's servers exactly as they are written.
  */
 export function mergedCmuConfig(
-  members: readonly RoutedCluster[],
-  known: KnownClusters,
+  clusters: readonly RoutedCluster[],
+  knownClusters: KnownClusters,
   entries: readonly ConfigEntry[],
   existing?: CmuDocument,
 ): CmuDocument {
-  const hsms = members.flatMap((member) => member.hsms)
-  const unplaced = new Map(members.flatMap(serversOf).map((server) => [server.hostname, server]))
+  const hsms = clusters.flatMap((cluster) => cluster.hsms)
+  const unplaced = new Map(clusters.flatMap(serversOf).map((server) => [server.hostname, server]))
   const positions: (CmuServer | undefined)[] = []
   for (const entry of entries) {
-    const old = existing?.servers[entry.position ?? -1]
+    const existingServer = existing?.servers[entry.position ?? -1]
     const hsm = hsms.find((candidate) =>
       entry.hostnames.some((name) => hasAddress(candidate, name)),
     )
     const server = hsm && unplaced.get(hostnameOf(hsm))
     if (server === undefined) {
-      positions.push(isUnrelated(entry, members, known) ? old : undefined)
+      positions.push(isUnrelated(entry, clusters, knownClusters) ? existingServer : undefined)
       continue
     }
     unplaced.delete(server.hostname)
-    positions.push(old && normalizeAddress(old.hostname) === server.hostname ? old : server)
+    positions.push(
+      existingServer && normalizeAddress(existingServer.hostname) === server.hostname
+        ? existingServer
+        : server,
+    )
   }
   const added = [...unplaced.values()]
   const placed = positions.flatMap((server) => server ?? added.shift() ?? [])
@@ -127,18 +132,19 @@ function serversOf({ hsms, entry }: RoutedCluster): CmuServer[] {
  */
 function isUnrelated(
   { hostnames: [hostname], caFile }: ConfigEntry,
-  members: readonly RoutedCluster[],
+  clusters: readonly RoutedCluster[],
   { family, listedClusters }: KnownClusters,
 ): boolean {
   if (hostname === undefined) return false
-  const member = listedClusters.find(({ clusterId }) => family.includes(clusterId))
+  const familyCluster = listedClusters.find(({ clusterId }) => family.includes(clusterId))
   const owners = listedClusters.filter(({ hsms }) => hsms.some((hsm) => hasAddress(hsm, hostname)))
   if (owners.length > 0) {
     return owners.every(
       ({ clusterId, certificateFingerprint }) =>
-        !family.includes(clusterId) && certificateFingerprint !== member?.certificateFingerprint,
+        !family.includes(clusterId) &&
+        certificateFingerprint !== familyCluster?.certificateFingerprint,
     )
   }
-  if (members.some(({ entry }) => entry.caFile === caFile)) return false
-  return checkIssuer(caFile, member) !== true
+  if (clusters.some(({ entry }) => entry.caFile === caFile)) return false
+  return checkIssuer(caFile, familyCluster) !== true
 }

@@ -10,7 +10,10 @@ import { type Certificates, checkIssuer, DEFAULT_CA_FILE } from './certificates.
 export interface ConfigEntry extends Certificates {
   /** The position in the file, counted from 0. */
   readonly position?: number
-  /** Missing for CMU's servers, and for a cluster that `configure-cli -a` has written. */
+  /**
+   * The ID of the entry's cluster. It's missing for CMU's servers, and for a cluster that
+   * `configure-cli -a` has written.
+   */
   readonly clusterId?: string | undefined
   /** The cluster's type, such as `hsm1`. CloudHSM CLI only. */
   readonly type?: string
@@ -54,44 +57,51 @@ export interface RoutedCluster {
  */
 export function findConfigEntry(
   entries: readonly ConfigEntry[],
-  member: Cluster | Omit<RoutedCluster, 'entry'>,
+  cluster: Cluster | Omit<RoutedCluster, 'entry'>,
   { family, listedClusters }: KnownClusters,
 ): InheritedEntry {
   // Prefer an entry with a cluster ID to one with only addresses, because an address is ambiguous
   // if networks overlap.
-  const owned = entries
+  const entriesWithOwner = entries
     .toSorted((a, b) => Number(a.clusterId === undefined) - Number(b.clusterId === undefined))
     .map((entry) => ({
       entry,
-      owner: entry.clusterId ?? ownerOf(entry, [member, ...listedClusters]),
+      owner: entry.clusterId ?? ownerOf(entry, [cluster, ...listedClusters]),
     }))
-  const cluster = listedClusters.find(({ clusterId }) => clusterId === member.clusterId)
+  const listedCluster = listedClusters.find(({ clusterId }) => clusterId === cluster.clusterId)
 
-  for (const id of [member.clusterId, ...family, ...cloneIds(cluster, listedClusters)]) {
-    const found = owned.filter(({ owner }) => owner === id).map(({ entry }) => entry)
-    const [first] = found
+  for (const id of [cluster.clusterId, ...family, ...cloneIds(listedCluster, listedClusters)]) {
+    const matches = entriesWithOwner.filter(({ owner }) => owner === id).map(({ entry }) => entry)
+    const [first] = matches
     if (first === undefined) continue
-    const hostnames = first.clusterId ? first.hostnames : found.flatMap((entry) => entry.hostnames)
-    return { ...first, hostnames, from: id === member.clusterId ? 'own' : 'clone' }
+    const hostnames = first.clusterId
+      ? first.hostnames
+      : matches.flatMap((entry) => entry.hostnames)
+    return { ...first, hostnames, from: id === cluster.clusterId ? 'own' : 'clone' }
   }
 
   // An entry that matches no known cluster may still be the family's: its HSM may have been
   // replaced, or be in a lost Region. Use such entries only if they agree on their files.
-  const unidentified = owned.filter(({ owner }) => owner === undefined).map(({ entry }) => entry)
-  const possible = unidentified.filter(({ caFile }) => checkIssuer(caFile, cluster) !== false)
-  const [first] = possible
-  if (first && possible.every((entry) => hasSameFiles(entry, first))) {
+  const unidentified = entriesWithOwner
+    .filter(({ owner }) => owner === undefined)
+    .map(({ entry }) => entry)
+  const candidates = unidentified.filter(
+    ({ caFile }) => checkIssuer(caFile, listedCluster) !== false,
+  )
+  const [first] = candidates
+  if (first && candidates.every((entry) => hasSameFiles(entry, first))) {
     return { ...first, from: 'unidentified' }
   }
 
   // Take only the CA file. One CA may sign unrelated clusters, so a matching CA file doesn't show
   // that the rest of its entry fits this cluster.
   const caFiles = [DEFAULT_CA_FILE, ...entries.map(({ caFile }) => caFile)]
-  const issuer = caFiles.find((path) => checkIssuer(path, cluster))
+  const issuer = caFiles.find((path) => checkIssuer(path, listedCluster))
   const caFile = issuer ?? unidentified[0]?.caFile ?? DEFAULT_CA_FILE
   return { from: 'defaults', hostnames: [], caFile, files: {}, settings: {} }
 }
 
+/** Returns the ID of the first cluster that has an HSM at one of an entry's addresses. */
 function ownerOf(
   { hostnames }: ConfigEntry,
   clusters: readonly (Cluster | Omit<RoutedCluster, 'entry'>)[],
@@ -102,10 +112,11 @@ function ownerOf(
   return owner?.clusterId
 }
 
+/** Returns the IDs of the clusters with the same certificate as this one, including its own. */
 function cloneIds(cluster: Cluster | undefined, listedClusters: readonly Cluster[]): ClusterId[] {
   if (!cluster?.certificateFingerprint) return []
   return listedClusters
-    .filter((other) => other.certificateFingerprint === cluster.certificateFingerprint)
+    .filter((candidate) => candidate.certificateFingerprint === cluster.certificateFingerprint)
     .map(({ clusterId }) => clusterId)
 }
 

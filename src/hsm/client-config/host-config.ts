@@ -87,7 +87,10 @@ export function serverIdOf(
   return serverId < 0 ? null : serverId
 }
 
-/** @throws {LockstepError} `CLIENT_CONFIG_UNUSABLE` if the file is for the other utility */
+/**
+ * Checks that a client config has this utility's format. A missing file passes.
+ * @throws {LockstepError} `CLIENT_CONFIG_UNUSABLE` if the file is for the other utility
+ */
 export function requireUtility({ path, content }: HostConfig, utility: UtilityName): void {
   if (content === null || content.utility === utility) return
   throw new LockstepError(

@@ -58,17 +58,17 @@ export function isUtilityInstalled(utility: UtilityName): boolean {
  * Returns the utility for these clusters. By default it's CMU for hsm1.medium, the only type that
  * CMU supports, unless this host has only CloudHSM CLI.
  * Source: AWS CloudHSM User Guide, `hsm1-to-hsm2-migration`.
- * @throws {LockstepError} `CLUSTER_UNUSABLE`
+ * @throws {LockstepError} `CLUSTER_UNUSABLE` if the settings choose CMU for a newer type
  */
 export function chooseUtility(
   { utility }: Installation,
   clusters: readonly Cluster[],
 ): UtilityName {
-  const newer = clusters.find(({ hsmType }) => !hsmType.startsWith('hsm1'))
-  if (newer && utility === 'cmu') {
+  const newerCluster = clusters.find(({ hsmType }) => !hsmType.startsWith('hsm1'))
+  if (newerCluster && utility === 'cmu') {
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
-      `CMU can't connect to ${formatCluster(newer)}, which is ${newer.hsmType}`,
+      `CMU can't connect to ${formatCluster(newerCluster)}, which is ${newerCluster.hsmType}`,
       'CMU only supports hsm1.medium. Set the utility to cloudhsm-cli.',
     )
   }
@@ -77,5 +77,5 @@ export function chooseUtility(
   // then reported, instead of being hidden by a switch to CloudHSM CLI.
   const hasCmu = programPath('cmu') !== UTILITY_LOCATIONS.cmu.program || isUtilityInstalled('cmu')
   const hasOnlyCli = !hasCmu && isUtilityInstalled('cloudhsm-cli')
-  return newer || hasOnlyCli ? 'cloudhsm-cli' : 'cmu'
+  return newerCluster || hasOnlyCli ? 'cloudhsm-cli' : 'cmu'
 }

@@ -27,10 +27,10 @@ import { CliSession } from './session.js'
  * The default response timeout. It's long because CloudHSM CLI retries by itself: in a published
  * measurement, it reported an error only after 87 s.
  */
-const RESPONSE_MS = 180_000
+const RESPONSE_TIMEOUT_MS = 180_000
 
 /** Output in which CloudHSM CLI itself, and not a wrapper, reports that it can't start. */
-const OWN_ERROR = /^[ \t]*error:|"error_code"|panicked at/im
+const CLI_ERROR = /^[ \t]*error:|"error_code"|panicked at/im
 
 /**
  * The positions on the command line at which `--config` is tried, in order. AWS's help no longer
@@ -40,13 +40,20 @@ const OWN_ERROR = /^[ \t]*error:|"error_code"|panicked at/im
 const CONFIG_POSITIONS = ['after-interactive', 'before-interactive'] as const
 
 /**
- * How often a start is repeated, and after which failures. Each of them means that the HSMs' ports
- * accept connections. AWS says that connecting to hsm2m.medium can fail when several clients start
- * together, and to retry.
+ * How often a failed start is repeated. AWS says that connecting to hsm2m.medium can fail when
+ * several clients start together, and to retry.
  */
-const RESTARTS = 2
-const PASSING: readonly HsmFailureKind[] = ['turned-away', 'not-responding', 'disconnected']
-/** The pause before a restart is up to twice as long, so that sessions don't collide again. */
+const MAX_RESTARTS = 2
+/** The failures after which a start is repeated. With each, the HSMs' ports accept connections. */
+const TRANSIENT_FAILURES: readonly HsmFailureKind[] = [
+  'turned-away',
+  'not-responding',
+  'disconnected',
+]
+/**
+ * The shortest pause before a restart. Random jitter makes it up to twice as long, so that sessions
+ * don't collide again.
+ */
 const RESTART_PAUSE_MS = 500
 
 /** What one start of the program needs. If `position` is undefined, `--config` isn't passed. */
@@ -66,29 +73,36 @@ export class CliClient implements HsmClient {
   readonly responseTimeoutMs: number
   #program: Promise<CliProgram> | undefined
   #ignoresConfig: Promise<boolean> | undefined
-  readonly #positions = new Set(CONFIG_POSITIONS)
+  /** The positions of `--config` that haven't been ruled out yet. */
+  readonly #configPositions = new Set(CONFIG_POSITIONS)
 
   constructor(
     private readonly options: ClientOptions,
     private readonly host: HostConfig,
   ) {
-    this.responseTimeoutMs = options.responseTimeoutMs ?? RESPONSE_MS
+    this.responseTimeoutMs = options.responseTimeoutMs ?? RESPONSE_TIMEOUT_MS
   }
 
+  /** Returns the version that `--version` prints, or null. The program is asked only once. */
   async readVersion(): Promise<string | null> {
     return (await this.#inspect()).version
   }
 
+  /**
+   * Starts CloudHSM CLI, and connects to these clusters. See `HsmClient.open`. If the program
+   * rejects `--config`, it's started again with that option in the next position, or without it.
+   * @param restarts how many more times a start is repeated after a quick, transient failure
+   */
   async open(
     targets: readonly Target[],
     signal: AbortSignal,
-    restarts = RESTARTS,
+    restarts = MAX_RESTARTS,
   ): Promise<UtilitySession> {
     const { options } = this
     // Cluster IDs are typed into every command, so check first that they are safe to type.
     for (const { clusterId } of targets) requireOneWord(clusterId)
     const program = await this.#inspect()
-    const [position] = this.#positions
+    const [position] = this.#configPositions
     if (position === undefined) requireMatchingHostConfig(this.host, targets)
     const start = {
       program,
@@ -104,12 +118,12 @@ export class CliClient implements HsmClient {
         signal,
       })
     } catch (error) {
-      if (position !== undefined && !this.#positions.has(position))
+      if (position !== undefined && !this.#configPositions.has(position))
         return this.open(targets, signal, restarts)
       // A slow failure isn't repeated, because applications may be stopped and waiting.
       const wasQuick =
         performance.now() - startedAt < Math.min(SILENT_AFTER_MS, this.responseTimeoutMs)
-      const isRetryable = error instanceof HsmFailure && PASSING.includes(error.kind)
+      const isRetryable = error instanceof HsmFailure && TRANSIENT_FAILURES.includes(error.kind)
       if (restarts === 0 || !wasQuick || !isRetryable)
         throw explainFailedStart(error, start.targets, options)
       await systemClock.wait(RESTART_PAUSE_MS * (1 + Math.random()), signal)
@@ -129,19 +143,19 @@ export class CliClient implements HsmClient {
       await dialog.begin(start.targets).catch(async (error) => {
         throw (await this.#explainStart(start, dialog)) ?? error
       })
-      const check = new ConnectedHsms(dialog)
-      for (const target of start.targets) await check.connect(target)
+      const connectedHsms = new ConnectedHsms(dialog)
+      for (const target of start.targets) await connectedHsms.connect(target)
       if (start.position !== undefined) {
         // The first session tests whether `--config` is ignored, and the others share the result.
         // If the test throws, the next session repeats it.
-        const findOut = () => this.#detectIgnoredConfig(start, performance.now() - startedAt)
-        this.#ignoresConfig = this.#ignoresConfig?.catch(findOut) ?? findOut()
+        const detect = () => this.#detectIgnoredConfig(start, performance.now() - startedAt)
+        this.#ignoresConfig = this.#ignoresConfig?.catch(detect) ?? detect()
         if (await this.#ignoresConfig) {
-          this.#positions.clear()
+          this.#configPositions.clear()
           throw dialog.failure('not-understood', 'cloudhsm-cli ignores --config')
         }
       }
-      return new CliSession(dialog, check, start.program)
+      return new CliSession(dialog, connectedHsms, start.program)
     } catch (error) {
       await dialog.close()
       throw error
@@ -156,11 +170,11 @@ export class CliClient implements HsmClient {
     const { driver } = dialog
     if (driver.isWrapperAsking) return notStartedError(program, driver)
     if (signal.aborted || !driver.hasEnded) return null
-    if (position !== undefined && rejectsConfig(driver)) this.#positions.delete(position)
+    if (position !== undefined && rejectsConfig(driver)) this.#configPositions.delete(position)
     const output = driver.lastOutput()
-    if (OWN_ERROR.test(output))
+    if (CLI_ERROR.test(output))
       return explainConnectFailure(dialog, extractErrorMessage(output), targets)
-    // Unknown words may also be the program's own, about HSMs that it can't reach.
+    // Output that we don't recognize may still be the program's report of an unreachable HSM.
     return (await dialog.findUnreachable(targets)) ?? notStartedError(program, driver)
   }
 
@@ -191,14 +205,15 @@ export class CliClient implements HsmClient {
     }
   }
 
+  /** Starts the program, with a temporary client config that lists only `configuredTargets`. */
   #start(
     { program, position, targets, signal }: StartOptions,
-    configured: readonly RoutedTarget[],
+    configuredTargets: readonly RoutedTarget[],
     timeoutMs: number,
   ): CliDialog {
     const folder = new SessionFolder()
     const config = {
-      clusters: cliSessionClusters(configured),
+      clusters: cliSessionClusters(configuredTargets),
       logging: sessionLogging(folder.path),
     }
     const option = ['--config', folder.write('session.cfg', JSON.stringify(config, null, 2))]

@@ -22,26 +22,30 @@ const PROMPTS = {
 /** The name of a prompt at which CloudHSM CLI waits for input. */
 export type CliPrompt = keyof typeof PROMPTS
 
-const NAMES = Object.keys(PROMPTS) as CliPrompt[]
+const PROMPT_NAMES = Object.keys(PROMPTS) as CliPrompt[]
 
 /**
  * Returns the name of the prompt if the line is a prompt, or else null. A command prompt counts
  * only on a new line. On the line of the input, it's the old prompt, redrawn by the line editor.
  */
 export function findCliPrompt(line: string, isOwnLine: boolean): CliPrompt | null {
-  return NAMES.find((name) => PROMPTS[name].test(line) && (name !== 'command' || isOwnLine)) ?? null
+  return (
+    PROMPT_NAMES.find((name) => PROMPTS[name].test(line) && (name !== 'command' || isOwnLine)) ??
+    null
+  )
 }
 
+/** The dialog with a running CloudHSM CLI. */
 export type CliDialog = Dialog<CliPrompt>
 
-const QUORUMS = 'quorum token-sign list-quorum-values'
+const LIST_QUORUM_VALUES = 'quorum token-sign list-quorum-values'
 /** Words that mean that a connection was lost, even if the program has reconnected since. */
-const LOST = /disconnect|connection|communication|lost/i
+const CONNECTION_LOST = /disconnect|connection|communication|lost/i
 
-/** Words that suggest that a command needs a login. The real ones aren't known. */
+/** Matches a message that suggests that a command needs a login. The real wording isn't known. */
 const NEEDS_LOGIN = /\blog(?:ged)?.?in\b|authenticat/i
 
-/** Runs a command that asks no questions. */
+/** Runs a command that asks no questions, and returns its answer, which may be a failure. */
 export async function runQuery(
   dialog: CliDialog,
   { clusterId }: Target,
@@ -60,34 +64,35 @@ export async function runQuery(
  * @throws {HsmFailure}
  */
 export async function requireEveryHsmAnswers(dialog: CliDialog, target: Target): Promise<unknown> {
-  const answer = await queryUnlessBusyOrLost(dialog, target, QUORUMS)
+  const answer = await queryUnlessBusyOrLost(dialog, target, LIST_QUORUM_VALUES)
   if (answer.succeeded) return answer.data
   const { text } = answer
   if (NEEDS_LOGIN.test(text)) throw dialog.failure('not-understood', text, [target])
-  // Unknown words may still mean a lost HSM, so use a kind after which a change connects again.
+  // An unknown message may still mean that an HSM was lost. Report it as `not-responding`, because
+  // a change opens a new session after that kind of failure.
   throw await dialog.explainFailure('not-responding', text, [target])
 }
 
 /**
  * Runs a command that asks no questions, and returns the `data` of its answer.
- * @param orElse pass null to get null if the command fails. A busy or lost HSM still throws.
+ * @param fallback pass null to get null if the command fails. A busy or lost HSM still throws.
  * @throws {HsmFailure}
  */
 export async function queryData(
   dialog: CliDialog,
   target: Target,
   command: string,
-  orElse?: null,
+  fallback?: null,
 ): Promise<unknown> {
   const answer = await queryUnlessBusyOrLost(dialog, target, command)
   if (answer.succeeded) return answer.data
   await requireEveryHsmAnswers(dialog, target)
-  if (orElse !== undefined) return orElse
+  if (fallback !== undefined) return fallback
   throw dialog.failure('not-understood', answer.text, [target])
 }
 
 /**
- * Works like `runQuery`, but a failure's text names the command.
+ * Runs a command as `runQuery` does, and puts the command's name into the text of a failure.
  * @throws {HsmFailure} if the answer says that an HSM is busy or was lost
  */
 async function queryUnlessBusyOrLost(
@@ -99,6 +104,7 @@ async function queryUnlessBusyOrLost(
   if (answer.succeeded) return answer
   const text = `"${command}" failed: ${answer.text}`
   if (isBusy(answer.text)) throw dialog.failure('busy', text, [target])
-  if (LOST.test(answer.text)) throw await dialog.explainFailure('disconnected', text, [target])
+  if (CONNECTION_LOST.test(answer.text))
+    throw await dialog.explainFailure('disconnected', text, [target])
   return { ...answer, text }
 }

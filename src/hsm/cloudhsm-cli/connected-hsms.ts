@@ -16,14 +16,14 @@ const HSM_INFO = 'cluster hsm-info'
 const JOIN_PAUSES_MS = [200, 400, 800, 1_600]
 
 /** Words that mean that a start failed because of the client config or an option. */
-const NOT_ABOUT_HSMS =
+const CONFIG_ERROR =
   /config|certificate|\bpath\b|cluster.id|argument|option|usage|permission|not found|no such file/i
 
 /**
  * What the program may print if the cluster enforces mutual TLS. "disconnected" is from a published
  * measurement of 5.18.0, and the other words are common in TLS errors.
  */
-const TURNED_AWAY =
+const TLS_REJECTED =
   /disconnected|connection (?:was )?(?:reset|closed)|handshake|\balert|\bm(?:utual )?tls|certificate ?required/i
 
 /**
@@ -67,13 +67,13 @@ export class ConnectedHsms {
         : null
     if (unreachable !== null) throw unreachable
     if (serials.length < hsms.length) {
-      const [pauseMs, ...later] = pausesMs
+      const [pauseMs, ...laterPausesMs] = pausesMs
       const message = `The utility is connected to only ${serials.length} of the cluster's ${hsms.length} HSMs.`
       if (pauseMs === undefined) throw this.dialog.failure('not-responding', message, [target])
       await systemClock.wait(pauseMs, this.dialog.options.signal)
-      return this.#connect(target, later)
+      return this.#connect(target, laterPausesMs)
     }
-    this.#requireKnown(target, serials)
+    this.#requireNoExtraHsms(target, serials)
     this.#serials.set(target.id, serials)
   }
 
@@ -86,7 +86,7 @@ export class ConnectedHsms {
       await this.dialog.retry(() => queryData(this.dialog, target, HSM_INFO)),
     )
     if (isDeepStrictEqual(serials, this.#serials.get(target.id))) return
-    this.#requireKnown(target, serials)
+    this.#requireNoExtraHsms(target, serials)
     throw await this.dialog.explainFailure(
       'disconnected',
       'The utility is no longer connected to the same HSMs as when it started.',
@@ -94,18 +94,22 @@ export class ConnectedHsms {
     )
   }
 
-  #requireKnown(target: Target, serials: readonly string[]): void {
-    const listed = target.hsms.length + target.ignored.length
-    if (serials.length > listed)
+  /** Throws `hsms-changed` if the program is connected to more HSMs than AWS has listed. */
+  #requireNoExtraHsms(target: Target, serials: readonly string[]): void {
+    const listedCount = target.hsms.length + target.ignored.length
+    if (serials.length > listedCount)
       throw this.dialog.failure(
         'hsms-changed',
-        `The utility sees ${serials.length} HSMs, but AWS listed ${listed}.`,
+        `The utility sees ${serials.length} HSMs, but AWS listed ${listedCount}.`,
         [target],
       )
   }
 }
 
-/** Returns the failure of a start or a first command. `text` is the program's own message. */
+/**
+ * Works out why a start or a first command failed, and returns that failure. It may test the HSMs'
+ * ports. `text` is the program's own message.
+ */
 export async function explainConnectFailure(
   dialog: CliDialog,
   text: string,
@@ -113,15 +117,15 @@ export async function explainConnectFailure(
 ): Promise<HsmFailure> {
   const message = `cloudhsm-cli can't connect: ${text}`
   if (isBusy(text)) return dialog.failure('busy', message, targets)
-  const logged = dialog.options.logLines?.() ?? []
-  if ([text, ...logged].some((line) => WEAK_CA.test(line)))
+  const logLines = dialog.options.logLines?.() ?? []
+  if ([text, ...logLines].some((line) => WEAK_CA.test(line)))
     return dialog.failure('weak-ca', message, targets)
-  if (TURNED_AWAY.test(text)) return dialog.explainFailure('turned-away', message, targets)
-  if (NOT_ABOUT_HSMS.test(text)) return dialog.failure('not-understood', message, targets)
+  if (TLS_REJECTED.test(text)) return dialog.explainFailure('turned-away', message, targets)
+  if (CONFIG_ERROR.test(text)) return dialog.failure('not-understood', message, targets)
   return dialog.explainFailure('not-responding', message, targets)
 }
 
-const INFO = z.object({ hsms: z.array(z.object({ 'serial-number': anyTextSchema })) })
+const hsmInfoSchema = z.object({ hsms: z.array(z.object({ 'serial-number': anyTextSchema })) })
 
 /**
  * Returns the sorted serial numbers of the HSMs that the program is connected to. The program shows
@@ -130,9 +134,9 @@ const INFO = z.object({ hsms: z.array(z.object({ 'serial-number': anyTextSchema 
  * @throws {UnexpectedOutputError}
  */
 export function parseHsmInfo(data: unknown): readonly string[] {
-  const { hsms } = parseOutput(INFO, data, `"${HSM_INFO}" printed an unknown format`)
+  const { hsms } = parseOutput(hsmInfoSchema, data, `"${HSM_INFO}" printed an unknown format`)
   const serials = hsms.map((hsm) => hsm['serial-number']).sort()
   // If other entries have a serial number, an entry without one may be an HSM that didn't answer.
-  const shown = serials.filter((serial) => serial !== '')
-  return shown.length > 0 ? shown : serials
+  const nonEmptySerials = serials.filter((serial) => serial !== '')
+  return nonEmptySerials.length > 0 ? nonEmptySerials : serials
 }

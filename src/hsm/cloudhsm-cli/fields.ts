@@ -1,19 +1,31 @@
 // Lenient schemas for fields in CloudHSM CLI's JSON answers.
 import * as z from 'zod'
 
-const digits = z.union([z.number(), z.string().regex(/^\d+$/).transform(Number)])
+const numberSchema = z.union([z.number(), z.string().regex(/^\d+$/).transform(Number)])
 
-/** A number. AWS's guide shows plain numbers on one page, and `{"value": …}` on another. */
-export const count = z.union([digits, z.object({ value: digits }).transform(({ value }) => value)])
+/**
+ * The schema of a count. AWS's guide shows plain numbers on one page, and `{"value": …}` on
+ * another.
+ */
+export const countSchema = z.union([
+  numberSchema,
+  z.object({ value: numberSchema }).transform(({ value }) => value),
+])
 
-/** Returns a schema for a list that keeps the entries that match `form`, and drops the others. */
-export function lenientArray<T>(form: z.ZodType<T>) {
+/**
+ * Returns a schema for a list that keeps the entries that match `entrySchema`, and drops the
+ * others.
+ */
+export function lenientArray<T>(entrySchema: z.ZodType<T>) {
   return z
-    .array(form.nullable().catch(null))
+    .array(entrySchema.nullable().catch(null))
     .transform((entries) => entries.filter((entry) => entry !== null))
 }
 
-/** Any value as text, for fields that are only compared or shown. A missing value becomes ''. */
+/**
+ * A schema that turns any value into text, for fields that are only compared or shown. A missing
+ * value becomes ''.
+ */
 export const anyTextSchema = z
   .unknown()
   .optional()

@@ -35,9 +35,14 @@ export function requireMatchingHostConfig(
   }
 }
 
+/**
+ * Tells whether `hostnames` has every HSM of a target, and at most one more for each ignored HSM.
+ */
 function listsExactly(hostnames: readonly string[], { hsms, ignored }: Target): boolean {
   const hasAll = hsms.every((hsm) => hostnames.some((hostname) => hasAddress(hsm, hostname)))
-  const others = hostnames.filter((hostname) => !hsms.some((hsm) => hasAddress(hsm, hostname)))
+  const extraHostnames = hostnames.filter(
+    (hostname) => !hsms.some((hsm) => hasAddress(hsm, hostname)),
+  )
   // The addresses of ignored HSMs aren't known here, so they are only counted.
-  return hasAll && others.length <= ignored.length
+  return hasAll && extraHostnames.length <= ignored.length
 }

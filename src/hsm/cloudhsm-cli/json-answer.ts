@@ -9,20 +9,23 @@ import { matchLines } from '../pty/output.js'
 export type CliAnswer =
   /** JSON of the form `{"error_code": 0, "data": …}`. */
   | { readonly succeeded: true; readonly data: unknown }
-  /** JSON with another code, `Error: "…"`, a usage text, or nothing. `text` is the message, on one line. */
+  /**
+   * JSON with another code, `Error: "…"`, a usage text, or nothing. `text` is the message, on one
+   * line.
+   */
   | { readonly succeeded: false; readonly text: string }
 
-const ANSWER = z.looseObject({ error_code: z.int(), data: z.unknown() })
+const answerSchema = z.looseObject({ error_code: z.int(), data: z.unknown() })
 /** A second JSON document or an error message. After the answer, either could contradict it. */
-const MORE = /^[ \t]*[{[]|\berror\b|\bfailed\b/im
+const EXTRA_OUTPUT = /^[ \t]*[{[]|\berror\b|\bfailed\b/im
 /** A generous limit on nesting. The deepest known answer has four levels. */
 const MAX_DEPTH = 64
 
 /**
  * Parses one command's output. The JSON begins at the first `{` that begins a line.
  * @param verbatim the output with its control characters
- * @throws {UnexpectedOutputError} if the JSON is incomplete, has an unknown form, a duplicate key or a
- *   control character, or is followed by another document or an error
+ * @throws {UnexpectedOutputError} if the JSON is incomplete, has an unknown form, a duplicate key
+ *   or a control character, or is followed by another document or an error
  */
 export function parseAnswer(verbatim: string): CliAnswer {
   const escaped = withControlsEscaped(verbatim)
@@ -31,14 +34,14 @@ export function parseAnswer(verbatim: string): CliAnswer {
   if (start < 0) return { succeeded: false, text: extractErrorMessage(printed) }
   const end = start + documentLength(printed.slice(start))
   const text = printed.slice(start, end)
-  if (!escaped.startsWith(text, startIn(escaped, printed.slice(0, start))))
+  if (!escaped.startsWith(text, jsonStartIndex(escaped, printed.slice(0, start))))
     throw new UnexpectedOutputError('the JSON answer has control characters')
   const document = parseJson(text)
   if (document === null) throw new UnexpectedOutputError("the answer isn't valid JSON")
-  if (MORE.test(printed.slice(end)))
+  if (EXTRA_OUTPUT.test(printed.slice(end)))
     throw new UnexpectedOutputError('there is extra output after the JSON answer')
   const { error_code, data } = parseOutput(
-    ANSWER,
+    answerSchema,
     document,
     'the answer has no "error_code", or no "data"',
   )
@@ -46,7 +49,9 @@ export function parseAnswer(verbatim: string): CliAnswer {
   return { succeeded: false, text: oneLine(typeof data === 'string' ? data : JSON.stringify(data)) }
 }
 
-/** Returns the line of an uncaught error without its quotes, or else all of the output. */
+/**
+ * Returns the message after `Error:` without its quotes, or else all of the output, as one line.
+ */
 export function extractErrorMessage(printed: string): string {
   const line = matchLines(printed, /^error:(.*)/i)[0]?.[1]?.trim()
   return oneLine(line === undefined || line === '' ? printed : line.replace(/^"(.*)"$/, '$1'))
@@ -69,14 +74,15 @@ function withControlsEscaped(text: string): string {
  * Returns the index at which the JSON begins in `verbatim`.
  * @param before the plain text before the JSON, which has as many lines as its verbatim form
  */
-function startIn(verbatim: string, before: string): number {
+function jsonStartIndex(verbatim: string, before: string): number {
   const lines = verbatim.split('\n', before.split('\n').length - 1)
   return verbatim.indexOf('{', lines.join('\n').length)
 }
 
 /**
  * Returns the length of the object that `text` begins with, which may still be invalid JSON.
- * @throws {UnexpectedOutputError} for a repeated key, of which `JSON.parse` would take the last value
+ * @throws {UnexpectedOutputError} for a repeated key, of which `JSON.parse` would take the last
+ *   value
  */
 function documentLength(text: string): number {
   const keysByLevel: Set<string>[] = []

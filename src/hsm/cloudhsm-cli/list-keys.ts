@@ -2,7 +2,7 @@ import * as z from 'zod'
 import { parseOutput, type TokenKey, UnexpectedOutputError } from '../api/hsm-client.js'
 import type { Target } from '../api/target.js'
 import { type CliDialog, queryData } from './commands.js'
-import { anyTextSchema, count, lenientArray } from './fields.js'
+import { anyTextSchema, countSchema, lenientArray } from './fields.js'
 
 /**
  * The command for one page of keys. `--max-items` is 10 by default. It can't be raised without
@@ -11,34 +11,35 @@ import { anyTextSchema, count, lenientArray } from './fields.js'
  */
 const KEY_LIST = 'key list --filter attr.token=true --verbose --max-items 200'
 
-const coverage = anyTextSchema.transform((text) => text || 'full')
+/** A coverage field, which is `full` if every HSM has the item. If missing, it counts as `full`. */
+const coverageSchema = anyTextSchema.transform((text) => text || 'full')
 
 /**
  * A key's owners or shared users. Names are restricted to safe characters, since screens show them.
  */
-const keyUsers = lenientArray(
-  z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': coverage }),
+const keyUsersSchema = lenientArray(
+  z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': coverageSchema }),
 ).catch([])
 
 /**
  * Bytes in hexadecimal, without `0x`. An empty value is `""` in AWS's examples, but `"0x"` on real
  * HSMs.
  */
-const bytes = anyTextSchema.transform((text) => text.toLowerCase().replace(/^0x/, ''))
+const hexSchema = anyTextSchema.transform((text) => text.toLowerCase().replace(/^0x/, ''))
 
 /**
  * One key in the answer of `key list`.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-list`. That page doesn't show what `key-info`
  * looks like to a user that the key is shared with.
  */
-const KEY = z.object({
-  // It's typed into commands.
+const keySchema = z.object({
+  // This is strict, because the reference is typed into commands.
   'key-reference': z.string().regex(/^0x[\da-f]+$/i),
   'key-info': z
     .object({
-      'key-owners': keyUsers,
-      'shared-users': keyUsers,
-      'cluster-coverage': coverage,
+      'key-owners': keyUsersSchema,
+      'shared-users': keyUsersSchema,
+      'cluster-coverage': coverageSchema,
     })
     .catch({ 'key-owners': [], 'shared-users': [], 'cluster-coverage': 'full' }),
   attributes: z.looseObject({
@@ -46,16 +47,16 @@ const KEY = z.object({
     class: z.string().regex(/^[\w-]+$/),
     token: anyTextSchema,
     'key-type': anyTextSchema,
-    'check-value': bytes,
-    id: bytes,
+    'check-value': hexSchema,
+    id: hexSchema,
   }),
 })
-type ListedKey = z.infer<typeof KEY>
+type ListedKey = z.infer<typeof keySchema>
 
-const PAGE = z.object({
-  matched_keys: z.array(KEY),
-  total_key_count: count,
-  returned_key_count: count,
+const pageSchema = z.object({
+  matched_keys: z.array(keySchema),
+  total_key_count: countSchema,
+  returned_key_count: countSchema,
   next_token: anyTextSchema,
 })
 
@@ -77,37 +78,41 @@ export async function listKeys(
   const references = new Set<string>()
   for (;;) {
     await beforePage?.()
-    const last = keys.pop()
-    const command = last === undefined ? KEY_LIST : `${KEY_LIST} --starting-token ${keys.length}`
+    const lastKey = keys.pop()
+    const command = lastKey === undefined ? KEY_LIST : `${KEY_LIST} --starting-token ${keys.length}`
     const page = parseOutput(
-      PAGE,
+      pageSchema,
       await queryData(dialog, target, command),
       '"key list" printed an unknown format',
     )
-    if (last !== undefined && last['key-reference'] !== page.matched_keys[0]?.['key-reference']) {
+    if (
+      lastKey !== undefined &&
+      lastKey['key-reference'] !== page.matched_keys[0]?.['key-reference']
+    ) {
       throw dialog.failure('busy', 'keys were created or deleted while "key list" read them')
     }
     for (const key of page.matched_keys) {
       keys.push(key)
       references.add(key['key-reference'])
     }
-    const counted = references.size
+    const keyCount = references.size
     const isConsistent =
-      counted === keys.length && page.returned_key_count === page.matched_keys.length
-    if (isConsistent && counted === page.total_key_count && !page.next_token) break
-    if (!isConsistent || counted >= page.total_key_count || page.matched_keys.length < 2) {
+      keyCount === keys.length && page.returned_key_count === page.matched_keys.length
+    if (isConsistent && keyCount === page.total_key_count && !page.next_token) break
+    if (!isConsistent || keyCount >= page.total_key_count || page.matched_keys.length < 2) {
       throw new UnexpectedOutputError(
-        `the output of "key list" is inconsistent: it showed ${counted} of ${page.total_key_count} keys`,
+        `the output of "key list" is inconsistent: it showed ${keyCount} of ${page.total_key_count} keys`,
       )
     }
   }
-  return keys.filter(({ attributes }) => attributes.token !== 'false').map(tokenKey)
+  return keys.filter(({ attributes }) => attributes.token !== 'false').map(toTokenKey)
 }
 
-const IDENTITY = ['class', 'key-type', 'check-value', 'label', 'id'] as const
+/** The attributes that make up `TokenKey.identity`. */
+const IDENTITY_ATTRIBUTES = ['class', 'key-type', 'check-value', 'label', 'id'] as const
 
 /** The attributes that decide what an application can do with a key. */
-const USES = [
+const USAGE_ATTRIBUTES = [
   'encrypt',
   'decrypt',
   'sign',
@@ -120,7 +125,7 @@ const USES = [
   'wrap-with-trusted',
 ]
 
-function tokenKey({
+function toTokenKey({
   'key-reference': reference,
   'key-info': info,
   attributes,
@@ -130,10 +135,12 @@ function tokenKey({
     label: attributes.label.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
     keyClass: attributes.class,
     owner: info['key-owners'][0]?.username ?? null,
-    identity: JSON.stringify(IDENTITY.map((name) => attributes[name])),
+    identity: JSON.stringify(IDENTITY_ATTRIBUTES.map((name) => attributes[name])),
     checkValue: /^0*[1-9a-f][\da-f]*$/.exec(attributes['check-value'])?.[0] ?? null,
-    uses: USES.filter((name) => attributes[name] === true || attributes[name] === 'true'),
-    inconsistent: USES.filter((name) => attributes[name] === 'inconsistent'),
+    uses: USAGE_ATTRIBUTES.filter(
+      (name) => attributes[name] === true || attributes[name] === 'true',
+    ),
+    inconsistent: USAGE_ATTRIBUTES.filter((name) => attributes[name] === 'inconsistent'),
     isOnEveryHsm: info['cluster-coverage'] === 'full',
     users: [...info['key-owners'], ...info['shared-users']].map((user) => ({
       name: user.username,

@@ -20,7 +20,8 @@ export interface CliUser {
   readonly role: CliRole
 }
 
-const TYPES: ReadonlyMap<string, HsmUserType> = new Map([
+/** The user type of each role, by the role's name as `normalizeRole` spells it. */
+const TYPES_BY_ROLE: ReadonlyMap<string, HsmUserType> = new Map([
   ['admin', 'CO'],
   ['cryptouser', 'CU'],
   ['unactivatedadmin', 'PRECO'],
@@ -28,8 +29,8 @@ const TYPES: ReadonlyMap<string, HsmUserType> = new Map([
 ])
 
 /** Tells whether an answer names the role that was typed. */
-export function sameRole(printed: string, typed: CliRole): boolean {
-  return folded(printed) === folded(typed)
+export function sameRole(printedRole: string, typedRole: CliRole): boolean {
+  return normalizeRole(printedRole) === normalizeRole(typedRole)
 }
 
 /**
@@ -47,18 +48,23 @@ export function toCliUser(user: HsmUserRef): CliUser {
   )
 }
 
-/** AWS's guide always shows flags as strings. Booleans are accepted too, in case that changes. */
-const flag = z.union([
+/**
+ * A yes-or-no attribute, on which the HSMs may also disagree. AWS's guide always shows flags as
+ * strings. Booleans are accepted too, in case that changes.
+ */
+const flagSchema = z.union([
   z.enum(['true', 'false', 'inconsistent']),
   z.boolean().transform((value) => `${value}` as const),
 ])
-/** A list of strategies for MFA or a quorum, reduced to a flag that says whether the user has any. */
-const strategies = z
+/**
+ * A list of strategies for MFA or a quorum, reduced to a flag that says whether the user has any.
+ */
+const strategiesSchema = z
   .array(z.looseObject({ status: z.enum(['enabled', 'inconsistent']) }))
   .nullish()
-  .transform((listed) => {
-    if (listed?.some(({ status }) => status === 'inconsistent')) return 'inconsistent'
-    return listed?.length ? 'true' : 'false'
+  .transform((strategies) => {
+    if (strategies?.some(({ status }) => status === 'inconsistent')) return 'inconsistent'
+    return strategies?.length ? 'true' : 'false'
   })
 
 /**
@@ -73,22 +79,22 @@ export const listedUserSchema = z.looseObject({
     .refine((role) => role === 'inconsistent' || typeOf(role) !== null)
     .nullable()
     .catch(null),
-  locked: flag.nullable().catch(null),
-  mfa: strategies.or(z.null()).catch(null),
-  quorum: strategies.or(z.null()).catch(null),
+  locked: flagSchema.nullable().catch(null),
+  mfa: strategiesSchema.or(z.null()).catch(null),
+  quorum: strategiesSchema.or(z.null()).catch(null),
   'cluster-coverage': z.enum(['full', 'inconsistent']).nullable().catch(null),
 })
 type ListedUser = z.infer<typeof listedUserSchema>
 
 const ATTRIBUTES = ['role', 'locked', 'mfa', 'quorum', 'cluster-coverage'] as const
 
-const LISTING = z.looseObject({ users: lenientArray(listedUserSchema) })
+const userListSchema = z.looseObject({ users: lenientArray(listedUserSchema) })
 
 /**
  * The types under which a user with an inconsistent or unknown role is listed. The same name may be
  * a crypto user on some HSMs of the cluster and an admin on others.
  */
-const EITHER: readonly HsmUserType[] = ['CO', 'CU']
+const POSSIBLE_TYPES: readonly HsmUserType[] = ['CO', 'CU']
 
 /**
  * Parses the answer of `user list`. A user whose role is inconsistent or unknown is listed twice,
@@ -99,9 +105,11 @@ const EITHER: readonly HsmUserType[] = ['CO', 'CU']
  * @throws {UnexpectedOutputError}
  */
 export function parseUserList(data: unknown): readonly HsmUser[] {
-  const users = parseOutput(LISTING, data, '"user list" printed an unknown format').users.flatMap(
-    usersOf,
-  )
+  const users = parseOutput(
+    userListSchema,
+    data,
+    '"user list" printed an unknown format',
+  ).users.flatMap(usersOf)
   // Every cluster has an admin, so an empty list means that the rows weren't understood.
   if (users.length === 0)
     throw new UnexpectedOutputError('"user list" shows no users that lockstep can read')
@@ -136,18 +144,18 @@ function isSetAnywhere(value: ListedUser['locked']): boolean {
 
 function typesOf({ role }: ListedUser): readonly HsmUserType[] {
   const type = typeOf(role ?? '')
-  return type === null ? EITHER : [type]
+  return type === null ? POSSIBLE_TYPES : [type]
 }
 
 /**
  * Reduces a role to its letters, because one page of AWS's guide prints `crypto_user` for
  * `crypto-user`.
  */
-function folded(role: string): string {
+function normalizeRole(role: string): string {
   return role.toLowerCase().replace(/[^a-z]/g, '')
 }
 
 /** Returns a role's type, or null if it's unknown. */
 function typeOf(role: string): HsmUserType | null {
-  return TYPES.get(folded(role)) ?? null
+  return TYPES_BY_ROLE.get(normalizeRole(role)) ?? null
 }

@@ -4,23 +4,27 @@ import { join } from 'node:path'
 import { stripControlCodes } from '../../core/text/printable.js'
 
 const COLOR = String.raw`\u001b\[[\d;]*m`
-/** Real logs have times in UTC, and times with an offset such as `+02:00`. */
+/**
+ * The timestamp of a log entry. Real logs have times in UTC, and times with an offset such as
+ * `+02:00`.
+ */
 const TIME = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)`
 const LEVEL = '(?:ERROR|WARN|INFO|DEBUG|TRACE)'
+/** The start of an ordinary log entry: its time and level, which may be in color. */
 const RECORD = `(?:${COLOR}){0,4}${TIME}(?:${COLOR}| )+${LEVEL}(?:${COLOR}| )`
 /**
  * The start of a Rust panic in a background thread. A panic of the main thread ends the program, so
  * it's left in the output. Newer versions print the panic's message on a second line.
  */
 const PANIC = String.raw`thread '(?!main')[^'\n]*'(?: \(\d+\))? panicked at `
-const OTHERS = [
+const OTHER_LOG_LINES = [
   'note: run with `RUST_BACKTRACE=',
   String.raw`Error writing to log file\. Falling back to standard error\.`,
 ]
 
 /** Matches each entry of the log, with its line end. */
 const LOG_ENTRY = new RegExp(
-  String.raw`(?:${[RECORD, ...OTHERS].join('|')})[^\n]*\n|${PANIC}(?:[^\n]*:\r*\n)?[^\n]*\n`,
+  String.raw`(?:${[RECORD, ...OTHER_LOG_LINES].join('|')})[^\n]*\n|${PANIC}(?:[^\n]*:\r*\n)?[^\n]*\n`,
   'g',
 )
 const HAS_PANIC = new RegExp(PANIC)
@@ -38,8 +42,8 @@ export function withoutLog(text: string): string | null {
   return endsInPanic(text) ? null : text.replace(LOG_ENTRY, '')
 }
 
-const NAME = 'session.log'
-const LINES = 2
+const LOG_FILE_NAME = 'session.log'
+const MAX_QUOTED_ERRORS = 2
 const LOGGED_ERROR = new RegExp(String.raw`${TIME}\s+ERROR\s+(\S.*)`)
 
 /**
@@ -49,7 +53,7 @@ const LOGGED_ERROR = new RegExp(String.raw`${TIME}\s+ERROR\s+(\S.*)`)
 export function sessionLogging(folder: string): Record<string, string> {
   return {
     log_type: 'file',
-    log_file: join(folder, NAME),
+    log_file: join(folder, LOG_FILE_NAME),
     log_level: 'error',
     // AWS's help also lists `never`, but every published config has `daily`.
     log_interval: 'daily',
@@ -63,12 +67,14 @@ export function sessionLogging(folder: string): Record<string, string> {
 export function readLoggedErrors(folder: string): readonly string[] {
   try {
     // The program may add a date to the name.
-    const logs = readdirSync(folder).filter((name) => name.startsWith(NAME))
+    const logs = readdirSync(folder).filter((name) => name.startsWith(LOG_FILE_NAME))
     const lines = logs
       .sort()
       .flatMap((name) => readFileSync(join(folder, name), 'utf8').split('\n'))
     const errors = lines.flatMap((line) => LOGGED_ERROR.exec(line)?.[1]?.trimEnd() ?? [])
-    return [...new Set(errors)].slice(-LINES).map((error) => `log: ${stripControlCodes(error)}`)
+    return [...new Set(errors)]
+      .slice(-MAX_QUOTED_ERRORS)
+      .map((error) => `log: ${stripControlCodes(error)}`)
   } catch {
     return []
   }

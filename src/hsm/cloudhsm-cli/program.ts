@@ -8,7 +8,10 @@ import { withoutLog } from './log.js'
 
 /** A CloudHSM CLI that `inspectCli` has run successfully. */
 export interface CliProgram extends Program {
-  /** Such as `5.17.1`. Null if the program prints no version; every feature is then tried. */
+  /**
+   * The version, such as `5.17.1`. It's null if the program prints none, and lockstep then assumes
+   * that every feature works.
+   */
   readonly version: string | null
 }
 
@@ -16,7 +19,7 @@ export interface CliProgram extends Program {
  * The first version in which each feature works.
  * Source: AWS CloudHSM User Guide, `client-version-previous`.
  */
-const SINCE = {
+const MINIMUM_VERSIONS = {
   '--cluster-id': '5.12.0',
   'user replicate': '5.15.0',
   // Earlier versions crash if there are three tokens or more.
@@ -29,7 +32,10 @@ const SINCE = {
  */
 const VERSION = /(?:^|cloudhsm[^\d\n]{0,80})([5-9]\.\d{1,4}\.\d{1,4})(?![\d.])/gim
 
-/** Shorter than the default response timeout, because printing a version needs no HSM. */
+/**
+ * How long `--version` and `--help` may be silent. It's shorter than the default response timeout,
+ * because they need no HSM.
+ */
 const VERSION_SILENCE_MS = 15_000
 
 /**
@@ -39,15 +45,16 @@ const VERSION_SILENCE_MS = 15_000
  * @throws {LockstepError} `UTILITY_FAILED`, `FILE_UNUSABLE`
  */
 export async function inspectCli(options: ClientOptions, timeoutMs: number): Promise<CliProgram> {
-  const found = await findProgram(options)
+  const executable = await findProgram(options)
   // AWS doesn't document --version. If it prints no version, --help confirms that the path really
   // starts CloudHSM CLI, which a wrapper may fail to do.
-  const printed = await runToEnd(found, '--version', timeoutMs)
-  const version = [...printed.matchAll(VERSION)].at(-1)?.[1] ?? null
-  if (version === null) await runToEnd(found, '--help', timeoutMs, /\binteractive\b|--config\b/)
-  const program = { ...found, version }
-  const tooOld = findVersionError(program, '--cluster-id')
-  if (tooOld !== null) throw tooOld
+  const output = await runToEnd(executable, '--version', timeoutMs)
+  const version = [...output.matchAll(VERSION)].at(-1)?.[1] ?? null
+  if (version === null)
+    await runToEnd(executable, '--help', timeoutMs, /\binteractive\b|--config\b/)
+  const program = { ...executable, version }
+  const versionError = findVersionError(program, '--cluster-id')
+  if (versionError !== null) throw versionError
   return program
 }
 
@@ -103,13 +110,14 @@ export function rejectsConfig<Name extends string>(driver: TerminalDriver<Name>)
 /** Returns an error if the program is known to lack a feature, otherwise null. */
 export function findVersionError(
   { path, version }: Pick<CliProgram, 'path' | 'version'>,
-  feature: keyof typeof SINCE,
+  feature: keyof typeof MINIMUM_VERSIONS,
 ): LockstepError | null {
-  const since = SINCE[feature]
-  if (version === null || version.localeCompare(since, 'en', { numeric: true }) >= 0) return null
+  const minimumVersion = MINIMUM_VERSIONS[feature]
+  if (version === null || version.localeCompare(minimumVersion, 'en', { numeric: true }) >= 0)
+    return null
   return new LockstepError(
     'UTILITY_FAILED',
-    `CloudHSM CLI is version ${version}, but "${feature}" needs ${since} or newer`,
+    `CloudHSM CLI is version ${version}, but "${feature}" needs ${minimumVersion} or newer`,
     `Upgrade ${path} with AWS's package.`,
   )
 }

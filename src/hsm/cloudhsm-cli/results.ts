@@ -16,7 +16,7 @@ import { type CliUser, inconsistentKeys, listedUserSchema, sameRole } from './li
  * The message that counts the HSMs on which a command failed. It may have worked on the others.
  * Source: AWS CloudHSM User Guide, `troubleshoot-sdk5-user-replicate-failures`.
  */
-const PARTIAL = /failed on \d+ of \d+ connections?\b/i
+const PARTIAL_FAILURE = /failed on \d+ of \d+ connections?\b/i
 /**
  * The known messages with which an HSM refuses a write. The pattern for a logged-in user is based
  * on CMU's message, because CloudHSM CLI's wording isn't known.
@@ -36,22 +36,28 @@ const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
 /** Words that mean that an HSM was lost, or may still be working on the command. */
 const UNANSWERED = /connect|communication|lost|time.?out|timed out/i
 
-const ECHO = z.looseObject({ username: z.string(), role: z.string() })
-const REPLICATED = z.looseObject({ user: listedUserSchema })
+/** The user that a successful answer names. */
+const echoSchema = z.looseObject({ username: z.string(), role: z.string() })
+const replicatedUserSchema = z.looseObject({ user: listedUserSchema })
 
 /**
  * Returns the result of `login`. After a refusal, the caller must check that every HSM still
  * answers, because a lost HSM may cause the same message as a wrong password.
- * @param asked whether the password was typed
  * @throws {UnexpectedOutputError} if it succeeded for another user
  */
-export function toLoginResult(answer: CliAnswer, user: CliUser, asked: boolean): UtilityResult {
-  if (answer.succeeded) return echoed('login', answer.data, user)
+export function toLoginResult(
+  answer: CliAnswer,
+  user: CliUser,
+  wasPasswordTyped: boolean,
+): UtilityResult {
+  if (answer.succeeded) return requireSameUser('login', answer.data, user)
   const { text } = answer
   // If an HSM also rejected the password, it counted the login, and a retry would count again.
-  if (isBusy(text) && !PARTIAL.test(text) && !indicatesBadPassword(text))
+  if (isBusy(text) && !PARTIAL_FAILURE.test(text) && !indicatesBadPassword(text))
     return { kind: 'refused', reason: 'busy', text }
-  return asked ? { kind: 'refused', reason: 'login-refused', text } : { kind: 'failed', text }
+  return wasPasswordTyped
+    ? { kind: 'refused', reason: 'login-refused', text }
+    : { kind: 'failed', text }
 }
 
 /**
@@ -59,7 +65,9 @@ export function toLoginResult(answer: CliAnswer, user: CliUser, asked: boolean):
  * @throws {UnexpectedOutputError} if it succeeded for another user
  */
 export function toChangeResult(answer: CliAnswer, user: CliUser): UtilityResult {
-  return answer.succeeded ? echoed('the change', answer.data, user) : writeFailure(answer.text)
+  return answer.succeeded
+    ? requireSameUser('the change', answer.data, user)
+    : classifyWriteFailure(answer.text)
 }
 
 /**
@@ -67,36 +75,37 @@ export function toChangeResult(answer: CliAnswer, user: CliUser): UtilityResult 
  * @throws {UnexpectedOutputError} if it succeeded for another user
  */
 export function toReplicateResult(answer: CliAnswer, user: CliUser): UtilityResult {
-  if (!answer.succeeded) return writeFailure(answer.text)
+  if (!answer.succeeded) return classifyWriteFailure(answer.text)
   const { user: row } = parseOutput(
-    REPLICATED,
+    replicatedUserSchema,
     answer.data,
     '"user replicate" succeeded without showing the user',
   )
-  const answered = echoed('user replicate', row, user)
-  const differing = inconsistentKeys(row)
-  if (differing.length === 0) return answered
+  const result = requireSameUser('user replicate', row, user)
+  const differences = inconsistentKeys(row)
+  if (differences.length === 0) return result
   return {
     kind: 'failed',
-    text: `${user.name} was replicated, but differs between the destination's HSMs in: ${differing.join(', ')}`,
+    text: `${user.name} was replicated, but differs between the destination's HSMs in: ${differences.join(', ')}`,
   }
 }
 
 /** Returns the result of `key replicate` or `key share`. */
 export function toKeyResult(answer: CliAnswer): UtilityResult {
-  return answer.succeeded ? { kind: 'done' } : writeFailure(answer.text)
+  return answer.succeeded ? { kind: 'done' } : classifyWriteFailure(answer.text)
 }
 
-function writeFailure(text: string): UtilityResult {
-  if (UNANSWERED.test(text.replace(PARTIAL, ''))) return { kind: 'unknown', text }
-  if (PARTIAL.test(text)) return { kind: 'failed', text }
+/** Classifies the message of a write that didn't succeed as `unknown`, `failed` or `refused`. */
+function classifyWriteFailure(text: string): UtilityResult {
+  if (UNANSWERED.test(text.replace(PARTIAL_FAILURE, ''))) return { kind: 'unknown', text }
+  if (PARTIAL_FAILURE.test(text)) return { kind: 'failed', text }
   const reason = isBusy(text) ? 'busy' : REFUSALS.find(([pattern]) => pattern.test(text))?.[1]
   return reason === undefined ? { kind: 'failed', text } : { kind: 'refused', reason, text }
 }
 
 /** Returns `done` if a successful answer names the expected user, and throws otherwise. */
-function echoed(command: string, data: unknown, { name, role }: CliUser): UtilityResult {
-  const echo = parseOutput(ECHO, data, `"${command}" succeeded without naming the user`)
+function requireSameUser(command: string, data: unknown, { name, role }: CliUser): UtilityResult {
+  const echo = parseOutput(echoSchema, data, `"${command}" succeeded without naming the user`)
   if (!sameName(echo.username, name) || !sameRole(echo.role, role)) {
     throw new UnexpectedOutputError(
       `"${command}" for ${name} (${role}) reported success for a different user`,

@@ -46,7 +46,8 @@ interface CliCommand extends Omit<DialogCommand<CliPrompt>, 'ends'> {
 
 /**
  * A session of CloudHSM CLI in interactive mode. Every command names its cluster, and passwords are
- * typed at prompts.
+ * typed at prompts. `HsmSession` and `UtilitySession` describe the results and errors of its
+ * methods.
  */
 export class CliSession implements UtilitySession {
   readonly keys: KeyCommands = {
@@ -63,21 +64,23 @@ export class CliSession implements UtilitySession {
 
   constructor(
     readonly dialog: CliDialog,
-    private readonly check: ConnectedHsms,
+    private readonly connectedHsms: ConnectedHsms,
     private readonly program: CliProgram,
   ) {
     this.#folder = dialog.options.folder
   }
 
+  /** Lists a cluster's users with `user list`, and checks that no HSM was lost meanwhile. */
   listUsers(target: Target): Promise<readonly HsmUser[]> {
     return this.dialog.read([target], async () => {
       const users = parseUserList(await queryData(this.dialog, target, 'user list'))
       // `user list` silently leaves out an HSM whose connection was lost.
-      await this.check.confirm(target)
+      await this.connectedHsms.confirm(target)
       return users
     })
   }
 
+  /** Checks that every HSM of a cluster answers, by reading the quorum values. */
   async ping(target: Target): Promise<void> {
     await this.readQuorum(target)
   }
@@ -91,6 +94,7 @@ export class CliSession implements UtilitySession {
     return { change: parseQuorumValues(data), replicate: 0 }
   }
 
+  /** Sends `login` to a cluster, with `mfa-token-sign` if `signMfa` is given. */
   async login(
     target: Target,
     user: HsmUserRef,
@@ -98,28 +102,32 @@ export class CliSession implements UtilitySession {
     options: LoginOptions,
   ): Promise<UtilityResult> {
     const { signMfa, beforeSend } = options
-    const typed = toCliUser(user)
+    const cliUser = toCliUser(user)
     const token = this.#folder.newTokenName()
-    const withMfa = signMfa ? ` mfa-token-sign --token ${token}` : ''
-    const line = `login ${userFlags(user)}${withMfa} --cluster-id ${target.clusterId}`
+    const mfaArgs = signMfa ? ` mfa-token-sign --token ${token}` : ''
+    const line = `login ${userFlags(user)}${mfaArgs} --cluster-id ${target.clusterId}`
     const questions: Question<CliPrompt>[] = [{ prompts: ['password'], answer: password }]
     if (signMfa) {
-      const signed = async (file: Uint8Array) =>
+      const addSignatures = async (file: Uint8Array) =>
         signedCliMfaToken(file, await signMfa(readCliMfaToken(file)))
-      questions.push({ prompts: ['tokenFile'], answer: () => this.#folder.sign(token, signed) })
+      questions.push({
+        prompts: ['tokenFile'],
+        answer: () => this.#folder.sign(token, addSignatures),
+      })
     }
     // One HSM's "busy" can hide that the other HSMs rejected the password. Each retry would then
     // count as another failed login on those HSMs.
     const mayRepeat = !hasSeveralHsms(target)
-    const answer = await this.#send(
+    const result = await this.#send(
       [target],
       { line, questions, beforeSend, mayRepeat },
-      (printed, answered) => toLoginResult(printed, typed, answered > 0),
+      (answer, answered) => toLoginResult(answer, cliUser, answered > 0),
     )
-    if (answer.kind === 'done') this.#loggedIn.set(target.id, target)
-    return answer
+    if (result.kind === 'done') this.#loggedIn.set(target.id, target)
+    return result
   }
 
+  /** Sends `logout` to each cluster on which this session has logged in. */
   async logout(): Promise<void> {
     for (const target of this.#loggedIn.values()) {
       await this.dialog.run([target], () =>
@@ -129,40 +137,50 @@ export class CliSession implements UtilitySession {
     }
   }
 
+  /** Sends `user change-password` to a cluster. */
   setPassword(
     target: Target,
     user: HsmUserRef,
     password: Secret,
     options: WriteOptions,
   ): Promise<UtilityResult> {
-    return this.#change('user change-password', target, user, password, options)
+    return this.#sendWithPassword('user change-password', target, user, password, options)
   }
 
+  /** Sends `user create` to a cluster. */
   createUser(
     target: Target,
     user: HsmUserRef,
     password: Secret,
     options: WriteOptions,
   ): Promise<UtilityResult> {
-    return this.#change('user create', target, user, password, options)
+    return this.#sendWithPassword('user create', target, user, password, options)
   }
 
+  /**
+   * Sends `user replicate` to copy a user from one cluster to another.
+   * @throws {LockstepError} `UTILITY_FAILED` if this CloudHSM CLI is too old for that command
+   */
   async replicate(
     from: Target,
     to: Target,
     user: HsmUser,
     { beforeSend }: WriteOptions,
   ): Promise<UtilityResult> {
-    const tooOld = findVersionError(this.program, 'user replicate')
-    if (tooOld !== null) throw tooOld
+    const versionError = findVersionError(this.program, 'user replicate')
+    if (versionError !== null) throw versionError
     const line = `user replicate ${userFlags(user)} ${copyFlags(from, to)}`
     return this.#send(
       [to, from],
       { line, questions: [], beforeSend: () => beforeSend('user replicate') },
-      (printed) => toReplicateResult(printed, toCliUser(user)),
+      (answer) => toReplicateResult(answer, toCliUser(user)),
     )
   }
 
+  /**
+   * Deletes the admin's earlier quorum tokens, and generates one for a change to users.
+   * @throws {LockstepError} `APPROVAL_NEEDED` if another admin's token may have blocked that
+   */
   async requestApproval(
     target: Target,
     _: keyof Quorum,
@@ -170,8 +188,8 @@ export class CliSession implements UtilitySession {
   ): Promise<ApprovalToken> {
     const isOwn = ({ username }: ListedToken) => sameName(username, admin.name)
     const result = await this.dialog.read([target], async () => {
-      const earlier = await this.#listTokens(target)
-      if (earlier?.some(isOwn) ?? true) await this.#deleteOwnTokens(target)
+      const earlierTokens = await this.#listTokens(target)
+      if (earlierTokens?.some(isOwn) ?? true) await this.#deleteOwnTokens(target)
       const id = this.#folder.newTokenName()
       try {
         await queryData(
@@ -180,24 +198,24 @@ export class CliSession implements UtilitySession {
           `quorum token-sign generate --service user --token ${id}`,
         )
       } catch (error) {
-        const other = earlier?.find((token) => !isOwn(token))
+        const otherAdminToken = earlierTokens?.find((token) => !isOwn(token))
         const wasRefused = error instanceof HsmFailure && error.kind === 'not-understood'
-        if (!wasRefused || (earlier !== null && other === undefined)) throw error
+        if (!wasRefused || (earlierTokens !== null && otherAdminToken === undefined)) throw error
         // Return the error and throw it outside `read`. Throwing it here would close the session,
         // which still works.
         return new LockstepError(
           'APPROVAL_NEEDED',
           `${target.clusterId} didn't generate a quorum token`,
-          `An open quorum token of ${other?.username ?? 'another admin'} may be blocking a new one. Wait until that token is used or expires.`,
+          `An open quorum token of ${otherAdminToken?.username ?? 'another admin'} may be blocking a new one. Wait until that token is used or expires.`,
           error,
         )
       }
       const token = readCliQuorumToken(this.#folder.read(id))
-      const listed = (await this.#listTokens(target))?.find(isOwn)
+      const listedToken = (await this.#listTokens(target))?.find(isOwn)
       return {
         ...token,
         id,
-        leftMs: (listed?.['token-timeout-seconds'] ?? TOKEN_LIFETIME_SECONDS) * 1000,
+        leftMs: (listedToken?.['token-timeout-seconds'] ?? TOKEN_LIFETIME_SECONDS) * 1000,
       }
     })
     if (result instanceof LockstepError) throw result
@@ -205,9 +223,9 @@ export class CliSession implements UtilitySession {
   }
 
   /**
-   * Generates and deletes a test token, unless the list shows that no other admin has a token.
-   * AWS's pages disagree on whether several admins can have tokens at once, so trying is the only
-   * way to know.
+   * Checks that no other admin's token blocks a new one. It generates and deletes a test token,
+   * unless the list shows that no other admin has a token. AWS's pages disagree on whether several
+   * admins can have tokens at once, so trying is the only way to know.
    */
   async requireNoBlockingToken(target: Target, admin: HsmUserRef): Promise<void> {
     const tokens = await this.dialog.read([target], () => this.#listTokens(target))
@@ -217,8 +235,8 @@ export class CliSession implements UtilitySession {
   }
 
   /**
-   * Only writes the signatures to the token's file. The HSMs check them later, when they get the
-   * approved command.
+   * Writes the signatures to the token's file, and sends nothing. The HSMs check them later, when
+   * they get the approved command.
    */
   async approve(
     _: Target,
@@ -229,6 +247,7 @@ export class CliSession implements UtilitySession {
     return { kind: 'done' }
   }
 
+  /** Ends CloudHSM CLI, and removes the session's folder. */
   close(): Promise<void> {
     return this.dialog.close()
   }
@@ -236,7 +255,7 @@ export class CliSession implements UtilitySession {
   #listKeys(target: Target, beforePage?: () => Promise<void>): Promise<readonly TokenKey[]> {
     return this.dialog.read([target], async () => {
       const keys = await listKeys(this.dialog, target, beforePage)
-      await this.check.confirm(target)
+      await this.connectedHsms.confirm(target)
       return keys
     })
   }
@@ -270,41 +289,42 @@ export class CliSession implements UtilitySession {
     return queryData(this.dialog, target, 'quorum token-sign delete --scope user', null)
   }
 
-  async #change(
+  /** Sends a command that takes a new password, and types that password twice. */
+  async #sendWithPassword(
     command: 'user change-password' | 'user create',
     target: Target,
     user: HsmUserRef,
     password: Secret,
     { approval, beforeSend }: WriteOptions,
   ): Promise<UtilityResult> {
-    const approved = approval ? ` --approval ${approval.id}` : ''
-    const line = `${command} ${userFlags(user)}${approved} --cluster-id ${target.clusterId}`
+    const approvalFlag = approval ? ` --approval ${approval.id}` : ''
+    const line = `${command} ${userFlags(user)}${approvalFlag} --cluster-id ${target.clusterId}`
     const questions: Question<CliPrompt>[] = [
       { prompts: ['password'], answer: password },
       { prompts: ['confirmation'], answer: password },
     ]
-    const sent = { line, questions, beforeSend: () => beforeSend(command) }
-    return this.#send([target], sent, (printed) => toChangeResult(printed, toCliUser(user)))
+    const dialogCommand = { line, questions, beforeSend: () => beforeSend(command) }
+    return this.#send([target], dialogCommand, (answer) => toChangeResult(answer, toCliUser(user)))
   }
 
   /** Sends a login or a write, and checks that every HSM was still there afterward. */
   #send(
     targets: readonly Target[],
     { mayRepeat = true, countsHsms = true, ...command }: CliCommand,
-    interpret: (printed: CliAnswer, answered: number) => UtilityResult,
+    interpret: (answer: CliAnswer, answered: number) => UtilityResult,
   ): Promise<UtilityResult> {
     const work = async () => {
       const { reply, answered } = await this.dialog.send({ ...command, ends: ['command'] })
-      const answer = interpret(parseAnswer(reply.verbatim), answered)
-      if (answer.kind === 'done' && answered < command.questions.length) {
+      const result = interpret(parseAnswer(reply.verbatim), answered)
+      if (result.kind === 'done' && answered < command.questions.length) {
         throw new UnexpectedOutputError(
           'the command reported success before lockstep had answered all its prompts',
         )
       }
       if (countsHsms) {
-        for (const target of targets) await this.check.confirm(target)
+        for (const target of targets) await this.connectedHsms.confirm(target)
       }
-      return answer
+      return result
     }
     return this.dialog.execute(
       targets,

@@ -17,10 +17,11 @@ import { CmuSession } from './session.js'
  * Output that shows that CMU itself has started: its prompt, or its banner, which begins before CMU
  * connects to an HSM.
  */
-const OWN_OUTPUT = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
+const CMU_STARTED = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
 /** How long CMU itself waits for a connection. */
-const CONNECT_MS = 120_000
-const RESPONSE_MS = 30_000
+const CONNECT_TIMEOUT_MS = 120_000
+/** The default response timeout. */
+const RESPONSE_TIMEOUT_MS = 30_000
 /** A login for a user that doesn't exist, so that it can't lock a real user. */
 const DUMMY_LOGIN = 'loginHSM CU lockstep_no_such_user -hpswd'
 
@@ -34,9 +35,10 @@ export class CmuClient implements HsmClient {
     private readonly options: ClientOptions,
     private readonly host: HostConfig,
   ) {
-    this.responseTimeoutMs = options.responseTimeoutMs ?? RESPONSE_MS
+    this.responseTimeoutMs = options.responseTimeoutMs ?? RESPONSE_TIMEOUT_MS
   }
 
+  /** Checks that CMU is installed, and returns null, because CMU prints no version. */
   async readVersion(): Promise<null> {
     await findProgram(this.options)
     return null
@@ -65,6 +67,7 @@ export class CmuClient implements HsmClient {
     )
   }
 
+  /** Starts CMU with a temporary client config that has only these HSMs. See `HsmClient.open`. */
   async open(targets: readonly Target[], signal: AbortSignal): Promise<UtilitySession> {
     const { dialog, servers } = await this.#connect(targets, signal)
     return new CmuSession(
@@ -77,18 +80,18 @@ export class CmuClient implements HsmClient {
 
   /** Returns the server ID that `config generate` would give an HSM of the family. */
   #generatedServerId(target: Target): number | null {
-    const known = {
+    const knownClusters = {
       family: this.options.family ?? [],
       listedClusters: this.options.listedClusters(),
     }
-    const members = known.family
-      .flatMap((id) => known.listedClusters.find(({ clusterId }) => clusterId === id) ?? [])
+    const clusters = knownClusters.family
+      .flatMap((id) => knownClusters.listedClusters.find(({ clusterId }) => clusterId === id) ?? [])
       .map((cluster) => ({
         clusterId: cluster.clusterId,
         hsms: activeHsms(cluster),
-        entry: findConfigEntry(this.host.entries, cluster, known),
+        entry: findConfigEntry(this.host.entries, cluster, knownClusters),
       }))
-    const merged = mergedCmuConfig(members, known, this.host.entries)
+    const merged = mergedCmuConfig(clusters, knownClusters, this.host.entries)
     return serverIdOf({ servers: numberedServers(merged) }, target)
   }
 
@@ -98,8 +101,8 @@ export class CmuClient implements HsmClient {
   ): Promise<{ dialog: CmuDialog; servers: CmuServers }> {
     const { options } = this
     const program = await findProgram(options)
-    const routed = await routeTargets(targets, this.host, options)
-    const config = cmuSessionConfig(routed)
+    const routedTargets = await routeTargets(targets, this.host, options)
+    const config = cmuSessionConfig(routedTargets)
     const folder = new SessionFolder()
     const driver = startProgram(
       program,
@@ -114,23 +117,23 @@ export class CmuClient implements HsmClient {
     )
     const dialog: CmuDialog = new Dialog(driver, {
       client: options,
-      connectMs: options.responseTimeoutMs ?? CONNECT_MS,
+      connectMs: options.responseTimeoutMs ?? CONNECT_TIMEOUT_MS,
       responseMs: this.responseTimeoutMs,
       folder,
       signal,
       mainPrompt: 'global',
     })
-    const servers = new CmuServers(dialog, routed)
+    const servers = new CmuServers(dialog, routedTargets)
     try {
       await servers.connect()
       return { dialog, servers }
     } catch (error) {
       const failure =
-        signal.aborted || OWN_OUTPUT.test(driver.history())
+        signal.aborted || CMU_STARTED.test(driver.history())
           ? error
           : notStartedError(program, driver)
       await dialog.close()
-      throw explainFailedStart(failure, routed, options)
+      throw explainFailedStart(failure, routedTargets, options)
     }
   }
 }

@@ -25,10 +25,10 @@ export function parseListUsers(verbatim: string, server: ServerName): HsmUser[] 
   const lines = sectionOf(verbatim, server)
   if (lines.length === 0) return null
   const users = lines.filter(isUserRow).map(parseRow)
-  const announced = matchLines(stripControlCodes(lines.join('\n')), COUNT).map(([, count]) =>
+  const totals = matchLines(stripControlCodes(lines.join('\n')), COUNT).map(([, count]) =>
     Number(count),
   )
-  if (announced.length !== 1 || announced[0] !== users.length) {
+  if (totals.length !== 1 || totals[0] !== users.length) {
     throw new UnexpectedOutputError(
       `listUsers shows ${users.length} users, but its total is different or missing`,
     )
@@ -49,6 +49,7 @@ export function isUserRow(line: string): boolean {
   return /^\d+\s/.test(stripControlCodes(line).trim())
 }
 
+/** Returns the lines of one server's section, from its heading up to the next server's. */
 function sectionOf(verbatim: string, { serverId, label }: ServerName): string[] {
   const lines: string[] = []
   let isInside = false

@@ -21,7 +21,7 @@ const REASONS: readonly (readonly [RegExp, RefusalReason])[] = [
   [/RET_USER_LOGIN_FAILURE/, 'login-refused'],
 ]
 const FAILURE = /\bfailed\b|HSM Error|\bError:|doesn't exist|already (?:created|exists)/i
-const LOST = /connection|communication|disconnect|\blost\b/i
+const CONNECTION_LOST = /connection|communication|disconnect|\blost\b/i
 /** Words that mean that the HSM may still be working on the command. */
 const UNFINISHED = /time.?out|timed out|in progress/i
 /**
@@ -44,7 +44,9 @@ export function parseRefusal(text: string): (UtilityResult & { kind: 'refused' }
 
 /** Returns the line that reports a lost connection, if any. */
 export function findLostConnection(text: string): string | undefined {
-  return FAILURE.test(text) ? withoutAnnouncement(text).find((line) => LOST.test(line)) : undefined
+  return FAILURE.test(text)
+    ? withoutAnnouncement(text).find((line) => CONNECTION_LOST.test(line))
+    : undefined
 }
 
 /**
@@ -68,21 +70,24 @@ export function parseResult(
     if (Number(serverId) === server.serverId && label === server.label) continue
     throw new UnexpectedOutputError(`${command} answered for another server: ${serverId}(${label})`)
   }
-  const named = String.raw`on server \d+\([^)]*\)`
-  const success = new RegExp(`^${command} (?:success(?: ${named})?|${named} success)$`, 'i')
+  const onServer = String.raw`on server \d+\([^)]*\)`
+  const success = new RegExp(`^${command} (?:success(?: ${onServer})?|${onServer} success)$`, 'i')
   return resultOf(text, matchLines(text, success).length > 0 || (!needsSuccessLine && text === ''))
 }
 
 /**
  * Returns the result of `loginHSM`. After a refusal, the caller must check that the HSM still
  * answers, because a lost connection may cause the same message as a wrong password.
- * @param asked whether the password was typed
  * @throws {UnexpectedOutputError} if the reply names another server
  */
-export function parseLogin(reply: string, server: ServerName, asked: boolean): UtilityResult {
-  const answer = parseResult(reply, 'loginHSM', server)
-  if (answer.kind === 'done' || isBusyResult(answer) || !asked) return answer
-  return { kind: 'refused', reason: 'login-refused', text: answer.text }
+export function parseLogin(
+  reply: string,
+  server: ServerName,
+  wasPasswordTyped: boolean,
+): UtilityResult {
+  const result = parseResult(reply, 'loginHSM', server)
+  if (result.kind === 'done' || isBusyResult(result) || !wasPasswordTyped) return result
+  return { kind: 'refused', reason: 'login-refused', text: result.text }
 }
 
 /**
@@ -98,11 +103,12 @@ export function parseSyncUser(text: string): UtilityResult {
   return resultOf(text, hasSuccessLine && codes.get('extract') === 0 && codes.get('insert') === 0)
 }
 
+/** Classifies a reply. It's `done` only if it looks done and has no error message either. */
 function resultOf(text: string, looksDone: boolean): UtilityResult {
   const refusal = parseRefusal(text)
   if (looksDone && refusal === null && !FAILURE.test(text)) return { kind: 'done' }
   const message = nonBlankLines(text).join(' | ')
-  if (LOST.test(text)) return { kind: 'unknown', text: message }
+  if (CONNECTION_LOST.test(text)) return { kind: 'unknown', text: message }
   return refusal ?? { kind: UNFINISHED.test(text) ? 'unknown' : 'failed', text: message }
 }
 

@@ -24,11 +24,11 @@ const PROMPTS = {
 /** The name of a prompt at which CMU waits for input. */
 export type CmuPrompt = keyof typeof PROMPTS
 
-const NAMES = Object.keys(PROMPTS) as CmuPrompt[]
+const PROMPT_NAMES = Object.keys(PROMPTS) as CmuPrompt[]
 
 /** Returns the name of the prompt if the line is a prompt, or else null. */
 export function findCmuPrompt(line: string): CmuPrompt | null {
-  return NAMES.find((name) => PROMPTS[name].test(line)) ?? null
+  return PROMPT_NAMES.find((name) => PROMPTS[name].test(line)) ?? null
 }
 
 /** Returns the server ID in a prompt such as `server0>`, or null in global mode. */
@@ -71,11 +71,14 @@ export function parseBanner(text: string): Banner {
 interface ServerInfo {
   readonly hostname: string
   readonly hsmId: HsmId
-  /** `Connected` is the only state known. */
+  /** The state of the connection. `Connected` is the only value that we know of. */
   readonly state: string
 }
 
-/** The columns are ID, name, host name, port, state, partition (the HSM ID) and login state. */
+/**
+ * Matches a row of `info server`. The columns are ID, name, host name, port, state, partition (the
+ * HSM ID) and login state.
+ */
 const ROW = /^\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/
 
 /**

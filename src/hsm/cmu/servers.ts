@@ -8,6 +8,7 @@ import { isUserRow, parseListUsers } from './list-users.js'
 import { findLostConnection, parseRefusal, type ServerName } from './results.js'
 import { type CmuPrompt, parseBanner, parseInfoServer, serverIdOfPrompt } from './screens.js'
 
+/** The dialog with a running CMU. */
 export type CmuDialog = Dialog<CmuPrompt>
 
 /**
@@ -17,7 +18,7 @@ export type CmuDialog = Dialog<CmuPrompt>
  */
 export class CmuServers {
   /** The ID of the selected server, or null in global mode. */
-  #current: number | null = null
+  #selectedId: number | null = null
 
   constructor(
     private readonly dialog: CmuDialog,
@@ -43,21 +44,22 @@ export class CmuServers {
           missing,
         ])
     })
-    for (const target of targets) await dialog.read([target], () => this.#identify(target))
+    for (const target of targets) await dialog.read([target], () => this.#verifyIdentity(target))
   }
 
+  /** Returns the server ID and the address of a target, which must be part of this session. */
   nameOf(target: Target): ServerName {
     const serverId = this.targets.findIndex(({ id }) => id === target.id)
-    const own = this.targets[serverId]
-    if (own === undefined) throw new Error(`${target.id} isn't part of this session`)
-    return { serverId, label: addressOf(own) }
+    const sessionTarget = this.targets[serverId]
+    if (sessionTarget === undefined) throw new Error(`${target.id} isn't part of this session`)
+    return { serverId, label: addressOf(sessionTarget) }
   }
 
   /** Makes the next commands reach only this target, and returns the prompt that ends them. */
   async select(target: Target): Promise<'global' | 'server'> {
     if (this.targets.length === 1) return 'global'
     const { serverId } = this.nameOf(target)
-    if (this.#current === serverId) return 'server'
+    if (this.#selectedId === serverId) return 'server'
     await this.selectAll()
     const reply = await this.dialog.enter({ line: `server ${serverId}` }, ['server', 'global'])
     if (
@@ -70,19 +72,20 @@ export class CmuServers {
         [target],
       )
     }
-    this.#current = serverId
+    this.#selectedId = serverId
     return 'server'
   }
 
+  /** Switches to global mode, in which the next commands reach all servers. */
   async selectAll(): Promise<void> {
-    if (this.#current === null) return
+    if (this.#selectedId === null) return
     await this.dialog.enter({ line: 'exit' }, ['global'])
-    this.#current = null
+    this.#selectedId = null
   }
 
   /** Returns a reply's text, after checking that its prompt still shows the selected server. */
   textOf({ promptLine, text }: Reply<CmuPrompt>): string {
-    if (serverIdOfPrompt(promptLine) !== this.#current)
+    if (serverIdOfPrompt(promptLine) !== this.#selectedId)
       throw new UnexpectedOutputError("CMU's prompt shows a different server than the selected one")
     return text
   }
@@ -95,7 +98,7 @@ export class CmuServers {
     if (target === undefined) await this.selectAll()
     const prompt = target === undefined ? 'global' : await this.select(target)
     const text = this.textOf(await this.dialog.enter({ line }, [prompt]))
-    await this.#requireAnswers(text)
+    await this.#throwIfBusyOrLost(text)
     return text
   }
 
@@ -107,7 +110,7 @@ export class CmuServers {
     const { text, verbatim } = await this.dialog.enter({ line: 'listUsers' }, [
       await this.select(target),
     ])
-    await this.#requireAnswers(
+    await this.#throwIfBusyOrLost(
       text
         .split('\n')
         .filter((line) => !isUserRow(line))
@@ -123,20 +126,21 @@ export class CmuServers {
   }
 
   /** Throws an `HsmFailure` if `text` says that an HSM is busy or was lost. */
-  async #requireAnswers(text: string): Promise<void> {
+  async #throwIfBusyOrLost(text: string): Promise<void> {
     const refusal = parseRefusal(text)
     if (refusal?.reason === 'busy') throw this.dialog.failure('busy', refusal.text)
     const line = findLostConnection(text)
     if (line === undefined) return
-    const named = this.targets.filter((target) => line.includes(`(${addressOf(target)})`))
+    const suspects = this.targets.filter((target) => line.includes(`(${addressOf(target)})`))
     throw await this.dialog.explainFailure(
       'disconnected',
       line,
-      named.length > 0 ? named : undefined,
+      suspects.length > 0 ? suspects : undefined,
     )
   }
 
-  async #identify(target: Target): Promise<void> {
+  /** Checks with `info server` that CMU is connected to the HSM that AWS lists at this address. */
+  async #verifyIdentity(target: Target): Promise<void> {
     const { serverId, label } = this.nameOf(target)
     const { hsmId, hostname, state } = parseInfoServer(await this.query(`info server ${serverId}`))
     if (hsmId !== target.id || hostname !== label) {

@@ -33,10 +33,16 @@ const DELETE_ALL = 4
 
 /**
  * A session of CMU. Logins and writes go to one HSM at a time, and passwords are typed at prompts.
+ * `HsmSession` and `UtilitySession` describe the results and errors of its methods.
  */
 export class CmuSession implements UtilitySession {
   readonly #folder: SessionFolder
 
+  /**
+   * Wraps a CMU that is already connected.
+   * @param shownServerId returns an HSM's server ID as people know it, for messages
+   * @param beforeLogin is awaited before each login, and can prevent it by throwing
+   */
   constructor(
     private readonly dialog: CmuDialog,
     readonly servers: CmuServers,
@@ -46,14 +52,17 @@ export class CmuSession implements UtilitySession {
     this.#folder = dialog.options.folder
   }
 
+  /** Lists one HSM's users with `listUsers`. */
   listUsers(target: Target): Promise<readonly HsmUser[]> {
     return this.dialog.read([target], () => this.servers.listUsers(target))
   }
 
+  /** Checks that an HSM answers, by listing its users. */
   async ping(target: Target): Promise<void> {
     await this.listUsers(target)
   }
 
+  /** Reads the quorums for changing and for copying users with `getMValue`. */
   readQuorum(target: Target): Promise<Quorum> {
     return this.dialog.read([target], async () => ({
       change: await this.#readMValue(target, QUORUM_SERVICES.change),
@@ -73,6 +82,7 @@ export class CmuSession implements UtilitySession {
     return value ?? 0
   }
 
+  /** Sends `loginHSM` to one HSM, with `-2fa` if `signMfa` is given. */
   async login(
     target: Target,
     user: HsmUserRef,
@@ -81,42 +91,49 @@ export class CmuSession implements UtilitySession {
   ): Promise<UtilityResult> {
     await this.beforeLogin(target)
     const token = this.#folder.newTokenName()
-    const line = `loginHSM ${userWords(user)} -hpswd${signMfa ? ` -2fa ${token}` : ''}`
+    const line = `loginHSM ${userArgs(user)} -hpswd${signMfa ? ` -2fa ${token}` : ''}`
     const questions: Question<CmuPrompt>[] = [{ prompts: ['password'], answer: password }]
     if (signMfa) {
-      const signed = async (file: Uint8Array) =>
+      const addSignatures = async (file: Uint8Array) =>
         signedCmuMfaToken(file, await signMfa(readCmuMfaToken(file)))
-      questions.push({ prompts: ['filename'], answer: () => this.#folder.sign(token, signed) })
+      questions.push({
+        prompts: ['filename'],
+        answer: () => this.#folder.sign(token, addSignatures),
+      })
     }
     return this.#send([target], { line, questions, beforeSend }, (text, answered) =>
       parseLogin(text, this.servers.nameOf(target), answered > 0),
     )
   }
 
+  /** Sends `logoutHSM` to all HSMs of the session. */
   async logout(): Promise<void> {
     await this.dialog.run(this.servers.targets, () =>
       this.dialog.retry(() => this.servers.query('logoutHSM')),
     )
   }
 
+  /** Sends `changePswd` to one HSM. */
   setPassword(
     target: Target,
     user: HsmUserRef,
     password: Secret,
     options: WriteOptions,
   ): Promise<UtilityResult> {
-    return this.#change('changePswd', target, user, password, options)
+    return this.#sendWithPassword('changePswd', target, user, password, options)
   }
 
+  /** Sends `createUser` to one HSM. */
   createUser(
     target: Target,
     user: HsmUserRef,
     password: Secret,
     options: WriteOptions,
   ): Promise<UtilityResult> {
-    return this.#change('createUser', target, user, password, options)
+    return this.#sendWithPassword('createUser', target, user, password, options)
   }
 
+  /** Selects the server of `from`, and sends `syncUser` there to copy a user to `to`. */
   async replicate(
     from: Target,
     to: Target,
@@ -126,11 +143,12 @@ export class CmuSession implements UtilitySession {
     if (userId === null) throw new Error("syncUser needs the user's ID")
     const line = `syncUser ${userId} ${this.servers.nameOf(to).serverId}`
     // This session's server IDs come from a temporary config, so show the ID that people know.
-    const shown = `syncUser ${userId} ${this.shownServerId(to) ?? to.id}`
-    const command = { line, questions: [], beforeSend: () => beforeSend(shown) }
+    const shownCommand = `syncUser ${userId} ${this.shownServerId(to) ?? to.id}`
+    const command = { line, questions: [], beforeSend: () => beforeSend(shownCommand) }
     return this.#send([to, from], command, parseSyncUser, from)
   }
 
+  /** Deletes the admin's earlier token for this operation, and gets a new one with `getToken`. */
   async requestApproval(
     target: Target,
     operation: keyof Quorum,
@@ -138,29 +156,30 @@ export class CmuSession implements UtilitySession {
   ): Promise<ApprovalToken> {
     const name = requireOneWord(admin.name)
     const service = QUORUM_SERVICES[operation]
-    const validity = async () =>
+    const readValidity = async () =>
       parseTokenValidity(await this.servers.query('listTokens', target), name, service)
     return this.dialog.read([target], async () => {
       // If another run of the same admin is using the earlier token, deleting it pauses that run.
-      if ((await validity()) !== null)
+      if ((await readValidity()) !== null)
         await this.servers.query(`delToken ${service} ${name} ${DELETE_ALL}`, target)
       const id = this.#folder.newTokenName()
       const text = await this.servers.query(`getToken ${service} ${name} ${id}`, target)
-      const answer = this.#result(text, 'getToken', target)
-      if (answer.kind !== 'done') {
+      const result = this.#parseResult(text, 'getToken', target)
+      if (result.kind !== 'done') {
         await this.servers.listUsers(target)
-        throw new UnexpectedOutputError(`getToken failed: ${answer.text}`)
+        throw new UnexpectedOutputError(`getToken failed: ${result.text}`)
       }
       const token = readCmuQuorumToken(this.#folder.read(id))
       return {
         ...token,
         id,
         leftMs:
-          Math.min(TOKEN_LIFETIME_SECONDS, (await validity()) ?? TOKEN_LIFETIME_SECONDS) * 1000,
+          Math.min(TOKEN_LIFETIME_SECONDS, (await readValidity()) ?? TOKEN_LIFETIME_SECONDS) * 1000,
       }
     })
   }
 
+  /** Writes the signatures to files, and submits them with `approveToken`. */
   async approve(
     target: Target,
     { id }: ApprovalToken,
@@ -177,9 +196,10 @@ export class CmuSession implements UtilitySession {
       questions: [],
       beforeSend: async () => undefined,
     }
-    return this.#send([target], command, (text) => this.#result(text, 'approveToken', target))
+    return this.#send([target], command, (text) => this.#parseResult(text, 'approveToken', target))
   }
 
+  /** Leaves server mode if necessary, and ends CMU. */
   async close(): Promise<void> {
     // Only global mode understands `quit`.
     if (this.dialog.driver.prompt() === 'server') {
@@ -190,58 +210,61 @@ export class CmuSession implements UtilitySession {
     await this.dialog.close()
   }
 
-  async #change(
+  /** Sends a command that takes a new password, types that password twice, and confirms. */
+  async #sendWithPassword(
     command: 'changePswd' | 'createUser',
     target: Target,
     user: HsmUserRef,
     password: Secret,
     { beforeSend }: WriteOptions,
   ): Promise<UtilityResult> {
-    const line = `${command} ${userWords(user)} -hpswd`
+    const line = `${command} ${userArgs(user)} -hpswd`
     const questions: Question<CmuPrompt>[] = [
       { prompts: ['newPassword', 'password'], answer: password },
       { prompts: ['repeatPassword'], answer: password },
       { prompts: ['continue'], answer: 'y' },
     ]
-    const sent = { line, questions, beforeSend: () => beforeSend(command) }
-    return this.#send([target], sent, (text, answered) =>
+    const dialogCommand = { line, questions, beforeSend: () => beforeSend(command) }
+    return this.#send([target], dialogCommand, (text, answered) =>
       parseResult(text, command, this.servers.nameOf(target), answered < questions.length),
     )
   }
 
   /**
    * Sends a login or a write.
-   * @param on the target whose server is selected for the command: the source, for `syncUser`
+   * @param selectedTarget the target whose server is selected for the command: the source, for
+   *   `syncUser`
    */
   #send(
     targets: readonly [Target, ...Target[]],
     command: Omit<DialogCommand<CmuPrompt>, 'ends'>,
     interpret: (text: string, answered: number) => UtilityResult,
-    on = targets[0],
+    selectedTarget = targets[0],
   ): Promise<UtilityResult> {
     const work = async () => {
-      const mode = await this.servers.select(on)
+      const mode = await this.servers.select(selectedTarget)
       const { reply, answered } = await this.dialog.send({
         ...command,
         ends: [mode, 'retryIgnoreAbort'],
       })
       // CMU shows its Retry/Ignore/Abort menu after a failure. The command went to only one server,
       // so aborting changes nothing more.
-      const aborted = reply.prompt === mode ? null : await this.dialog.enter({ line: 'A' }, [mode])
-      const text = `${aborted ? `${reply.text}\n` : ''}${this.servers.textOf(aborted ?? reply)}`
-      const answer = interpret(text, answered)
-      if (answer.kind !== 'done' || (answered === command.questions.length && !aborted))
-        return answer
+      const abortReply =
+        reply.prompt === mode ? null : await this.dialog.enter({ line: 'A' }, [mode])
+      const text = `${abortReply ? `${reply.text}\n` : ''}${this.servers.textOf(abortReply ?? reply)}`
+      const result = interpret(text, answered)
+      if (result.kind !== 'done' || (answered === command.questions.length && !abortReply))
+        return result
       throw new UnexpectedOutputError('the command ended early without an error')
     }
     return this.dialog.execute(targets, work, (target) => this.servers.listUsers(target))
   }
 
-  #result(text: string, command: string, target: Target): UtilityResult {
+  #parseResult(text: string, command: string, target: Target): UtilityResult {
     return parseResult(text, command, this.servers.nameOf(target))
   }
 }
 
-function userWords({ type, name }: HsmUserRef): string {
+function userArgs({ type, name }: HsmUserRef): string {
   return `${requireOneWord(type)} ${requireOneWord(name)}`
 }

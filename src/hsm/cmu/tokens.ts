@@ -5,7 +5,7 @@ import { sameName } from '../../core/model/hsm-user.js'
 import { sha256 } from '../../core/sha256.js'
 import { firstLine } from '../../core/text/format.js'
 import type { ApproverSignature, UnsignedToken } from '../api/hsm-client.js'
-import { digest, fromBase64, parseTokenFile, toBase64 } from '../driver/token-file.js'
+import { digestSchema, fromBase64, parseTokenFile, toBase64 } from '../driver/token-file.js'
 import { matchLines } from '../pty/output.js'
 import { requireOneWord } from '../pty/safe-input.js'
 
@@ -40,24 +40,27 @@ export function formatApprovalFile(
 }
 
 /** The file that `loginHSM -2fa` writes. Source: AWS CloudHSM User Guide, `reference-2fa`. */
-const MFA = z.looseObject({
-  Data: z.array(z.looseObject({ HsmId: z.string(), Digest: digest })).min(1),
+const mfaFileSchema = z.looseObject({
+  Data: z.array(z.looseObject({ HsmId: z.string(), Digest: digestSchema })).min(1),
 })
 
-/** Reads the digests to sign from a token file. It throws `UnexpectedOutputError`. */
+/**
+ * Parses CMU's MFA file, and returns it with the digest to sign for each HSM.
+ * @throws {UnexpectedOutputError}
+ */
 export function readCmuMfaToken(file: Uint8Array): UnsignedToken {
   return {
     file,
-    digests: parseTokenFile(file, MFA).Data.map(({ Digest }) => fromBase64(Digest)),
+    digests: parseTokenFile(file, mfaFileSchema).Data.map(({ Digest }) => fromBase64(Digest)),
   }
 }
 
-/** Returns the MFA file with its signatures. */
+/** Returns the content of an MFA file with its signatures, which must be in the digests' order. */
 export function signedCmuMfaToken(file: Uint8Array, signatures: readonly Uint8Array[]): string {
-  const document = parseTokenFile(file, MFA)
-  const Data = document.Data.map((entry, at) => ({
+  const document = parseTokenFile(file, mfaFileSchema)
+  const Data = document.Data.map((entry, index) => ({
     ...entry,
-    Signature: toBase64(signatures[at]),
+    Signature: toBase64(signatures[index]),
   }))
   return JSON.stringify({ ...document, Data }, null, 2)
 }
@@ -84,7 +87,7 @@ export function parseTokenValidity(text: string, admin: string, service: number)
  */
 export const QUORUM_SERVICES = { change: 3, replicate: 2 } as const
 
-const LINE = /^MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]$/
+const M_VALUE_LINE = /^MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]$/
 
 /**
  * Reads the reply of `getMValue <service>`: approvals needed, by server ID. A server without a
@@ -93,7 +96,7 @@ const LINE = /^MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]$/
  */
 export function parseMValue(text: string, service: number): ReadonlyMap<number, number> {
   return new Map(
-    matchLines(text, LINE)
+    matchLines(text, M_VALUE_LINE)
       .filter((match) => Number(match[1]) === service)
       .map((match) => [Number(match[2]), Number(match[3])]),
   )

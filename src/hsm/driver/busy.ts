@@ -5,22 +5,25 @@ import { HsmFailure, type UtilityResult } from '../api/hsm-client.js'
 import { formatTarget, type Target } from '../api/target.js'
 
 /**
- * The messages for a busy HSM, which has done nothing and hasn't counted a failed login. Both
- * utilities show the HSM's error code, as 0xBB or 187.
+ * Matches the messages for a busy HSM, which has done nothing and hasn't counted a failed login.
+ * Both utilities show the HSM's error code, as 0xBB or 187.
  * Source: AWS CloudHSM User Guide, `troubleshoot-hsm-throttling`.
  */
-const BUSY =
+const BUSY_MESSAGE =
   /could not queue the request|operation is already in progress|\b0x0*bb\b|response code: *187\b|HSM is (?:already )?busy/i
 /**
- * Words for a lost connection. Such a message never counts as busy, because the command may have
- * been carried out.
+ * Matches a message about a lost connection. Such a message never counts as busy, because the
+ * command may have been carried out.
  */
-const LOST = /\blost\b|disconnect/i
+const CONNECTION_LOST = /\blost\b|disconnect/i
 
 /** The pauses between retries, 30 s in all. */
-const PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 14_500]
+const RETRY_DELAYS_MS = [500, 1_000, 2_000, 4_000, 8_000, 14_500]
 
-/** The targets that are waited for, the operator to notify, and the signal that ends the wait. */
+/**
+ * The targets that are waited for, the `Io` that reports the wait, and the signal that ends the
+ * wait.
+ */
 interface WaitOptions {
   readonly targets: readonly Target[]
   readonly io: Io
@@ -39,7 +42,7 @@ export async function retryWhileBusy<T>(
   wait: WaitOptions,
   wasBusy?: (result: T) => boolean,
 ): Promise<T> {
-  for (const pauseMs of PAUSES_MS) {
+  for (const pauseMs of RETRY_DELAYS_MS) {
     try {
       const result = await attempt()
       if (!wasBusy?.(result)) return result
@@ -58,20 +61,20 @@ export async function retryWhileBusy<T>(
 
 /**
  * Reports the start of a wait for HSMs, and returns a function that reports its end.
- * @param words the text before the targets' names, such as "an answer from"
+ * @param prefix the text before the targets' names, such as "an answer from"
  */
-export function announceWait({ io, targets }: WaitOptions, words: string, ms: number): () => void {
-  const what = `${words} ${shortenList(targets.map(formatTarget), ' or ', 2)}`
+export function announceWait({ io, targets }: WaitOptions, prefix: string, ms: number): () => void {
+  const what = `${prefix} ${shortenList(targets.map(formatTarget), ' or ', 2)}`
   io.report({ type: 'wait-started', what, until: isoTime(Date.now() + ms) })
   return () => io.report({ type: 'wait-ended', what })
 }
 
 /** Tells whether a utility's message says that an HSM was busy. */
 export function isBusy(text: string): boolean {
-  return BUSY.test(text) && !LOST.test(text)
+  return BUSY_MESSAGE.test(text) && !CONNECTION_LOST.test(text)
 }
 
 /** Tells whether a command was refused because an HSM was busy. */
-export function isBusyResult(answer: UtilityResult): boolean {
-  return answer.kind === 'refused' && answer.reason === 'busy'
+export function isBusyResult(result: UtilityResult): boolean {
+  return result.kind === 'refused' && result.reason === 'busy'
 }

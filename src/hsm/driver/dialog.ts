@@ -28,6 +28,7 @@ interface DialogOptions<Name extends string> {
   readonly client: ClientOptions
   /** How long the utility may be silent before its first prompt. */
   readonly connectMs: number
+  /** How long the utility may be silent after each input. */
   readonly responseMs: number
   readonly folder: SessionFolder
   readonly signal: AbortSignal
@@ -50,6 +51,7 @@ export interface DialogCommand<Name extends string> {
    * all questions were asked.
    */
   readonly ends: readonly Name[]
+  /** Runs just before the last input is typed. See `SendOptions.beforeSend`. */
   readonly beforeSend: () => Promise<void>
 }
 
@@ -70,10 +72,12 @@ export type WaitingFor = (output: string) => readonly Target[]
 
 /**
  * How long the utility may be silent before the wait is reported. From then on, the abort signal
- * ends the wait, even for a login or a write. A third of the timeout applies if that is shorter.
+ * ends the wait, even for a login or a write. With a timeout of less than 30 seconds, the wait is
+ * reported after a third of the timeout.
  */
 export const SILENT_AFTER_MS = 10_000
-const QUIT_MS = 5_000
+/** How long the utility may take to exit after `quit`, before it's killed. */
+const QUIT_TIMEOUT_MS = 5_000
 /**
  * The pause between a password prompt and typing the password. A program may print the prompt first
  * and then turn the echo off, which discards any input that has already arrived.
@@ -86,7 +90,7 @@ const ECHO_OFF_MS = 2
  * `Name` is the union of the utility's prompt names.
  */
 export class Dialog<Name extends string> {
-  readonly #inTurn = pLimit(1)
+  readonly #enqueue = pLimit(1)
   /** The targets of the running command. */
   #targets: readonly Target[] = []
   /**
@@ -110,9 +114,9 @@ export class Dialog<Name extends string> {
    */
   read<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
     const { signal } = this.options
-    const abort = () => this.#interrupt(this.#interrupted())
+    const abort = () => this.#interrupt(this.#interruptedFailure())
     return this.run(targets, () => {
-      if (signal.aborted) throw this.#interrupted()
+      if (signal.aborted) throw this.#interruptedFailure()
       signal.addEventListener('abort', abort)
       return this.retry(work).finally(() => signal.removeEventListener('abort', abort))
     })
@@ -133,21 +137,24 @@ export class Dialog<Name extends string> {
   ): Promise<UtilityResult> {
     const { signal } = this.options
     const isOneHsm = targets.length === 1 && !targets.some(hasSeveralHsms)
-    const once = async () => {
-      if (signal.aborted) throw this.#interrupted()
-      const answer = await work()
+    const attempt = async () => {
+      if (signal.aborted) throw this.#interruptedFailure()
+      const result = await work()
       // With a single HSM, "busy" already shows that the HSM answers, so `confirm` isn't needed.
-      if (answer.kind === 'done' || (isOneHsm && isBusyResult(answer))) return answer
+      if (result.kind === 'done' || (isOneHsm && isBusyResult(result))) return result
       for (const target of targets) await this.retry(() => confirm(target))
-      return answer
+      return result
     }
-    const answer = await this.run(targets, mayRepeat ? () => this.retry(once, isBusyResult) : once)
-    return answer.kind === 'done' ? answer : { ...answer, text: this.driver.redact(answer.text) }
+    const result = await this.run(
+      targets,
+      mayRepeat ? () => this.retry(attempt, isBusyResult) : attempt,
+    )
+    return result.kind === 'done' ? result : { ...result, text: this.driver.redact(result.text) }
   }
 
   /** Runs `work` once all earlier work has finished. If `work` throws, the session is broken. */
   run<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       this.#targets = targets
       try {
         if (this.#failure !== null) throw this.#failure
@@ -173,14 +180,14 @@ export class Dialog<Name extends string> {
   /** Waits for the first prompt. */
   begin(targets: readonly Target[], waitingFor?: WaitingFor): Promise<Reply<Name>> {
     const { mainPrompt, connectMs } = this.options
-    return this.read(targets, () => this.#listen([mainPrompt], connectMs, waitingFor))
+    return this.read(targets, () => this.#waitForPrompt([mainPrompt], connectMs, waitingFor))
   }
 
   /** Types a line, and waits for one of these prompts. */
   async enter(input: TerminalInput, prompts: readonly Name[]): Promise<Reply<Name>> {
     this.#requireOpen()
     this.driver.send(input)
-    return this.#listen(prompts, this.options.responseMs)
+    return this.#waitForPrompt(prompts, this.options.responseMs)
   }
 
   /**
@@ -216,11 +223,11 @@ export class Dialog<Name extends string> {
   failure(kind: HsmFailureKind, detail: string, suspects = this.#targets): HsmFailure {
     const needsOutput =
       kind === 'not-understood' || (kind === 'disconnected' && this.driver.hasEnded)
-    const printed = needsOutput ? this.driver.lastLines() : []
-    const logged = (this.options.logLines?.() ?? []).map(
+    const outputLines = needsOutput ? this.driver.lastLines() : []
+    const logLines = (this.options.logLines?.() ?? []).map(
       (line) => new Quotation(this.driver.redact(line)),
     )
-    const details = [this.driver.redact(detail), ...printed, ...logged]
+    const details = [this.driver.redact(detail), ...outputLines, ...logLines]
     return new HsmFailure(kind, details, locationAmong(suspects))
   }
 
@@ -230,7 +237,10 @@ export class Dialog<Name extends string> {
     return findUnreachable(targets, HSM_PORTS[utility], listedClusters())
   }
 
-  /** Like `failure`, but returns an `unreachable` failure if a suspect accepts no connections. */
+  /**
+   * Tests the suspects' ports, and returns an `unreachable` failure if an HSM accepts no
+   * connections. Otherwise it returns the same as `failure`.
+   */
   async explainFailure(
     kind: HsmFailureKind,
     detail: string,
@@ -241,26 +251,30 @@ export class Dialog<Name extends string> {
 
   /** Ends the program, and removes its folder. */
   close(): Promise<void> {
-    this.#closing ??= this.#end()
+    this.#closing ??= this.#quit()
     return this.#closing
   }
 
-  async #end(): Promise<void> {
+  async #quit(): Promise<void> {
     await this.driver.close(
       this.driver.prompt() === this.options.mainPrompt ? 'quit' : null,
-      QUIT_MS,
+      QUIT_TIMEOUT_MS,
     )
     this.options.folder.remove()
   }
 
-  async #listen(
+  /**
+   * Waits for one of these prompts, and reports the wait if the utility goes silent.
+   * @throws {HsmFailure} if none of them appears
+   */
+  async #waitForPrompt(
     prompts: readonly Name[],
     silenceMs: number,
     waitingFor?: WaitingFor,
   ): Promise<Reply<Name>> {
     const suspects = () => {
-      const known = waitingFor?.(this.driver.lastOutput()) ?? []
-      return known.length > 0 ? known : this.#targets
+      const awaitedTargets = waitingFor?.(this.driver.lastOutput()) ?? []
+      return awaitedTargets.length > 0 ? awaitedTargets : this.#targets
     }
     let endSilence = () => {}
     const call = (leftMs: number) => {
@@ -293,7 +307,7 @@ export class Dialog<Name extends string> {
       if (isWaiting && failure !== null) this.#interrupt(failure)
     }
     const endWait = announceWait({ io: client.io, targets, signal }, 'an answer from', leftMs)
-    const listener = addAbortListener(signal, () => giveUp(this.#interrupted()))
+    const listener = addAbortListener(signal, () => giveUp(this.#interruptedFailure()))
     if (!signal.aborted) void this.findUnreachable(targets).then(giveUp)
     return () => {
       isWaiting = false
@@ -302,7 +316,7 @@ export class Dialog<Name extends string> {
     }
   }
 
-  #interrupted(): HsmFailure {
+  #interruptedFailure(): HsmFailure {
     return new HsmFailure('interrupted', [], locationAmong(this.#targets))
   }
 

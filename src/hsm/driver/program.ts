@@ -59,12 +59,12 @@ export function notStartedError<Name extends string>(
   { path }: Program,
   driver: TerminalDriver<Name>,
 ): LockstepError {
-  let ending = `ended with exit code ${driver.exitCode}`
+  let symptom = `ended with exit code ${driver.exitCode}`
   if (!driver.hasEnded)
-    ending = driver.isWrapperAsking ? 'stopped to ask for input' : "didn't answer in time"
+    symptom = driver.isWrapperAsking ? 'stopped to ask for input' : "didn't answer in time"
   const message = new Message(
     `${basename(path)} didn't start`,
-    `${path} ${ending}.`,
+    `${path} ${symptom}.`,
     ...driver.lastLines(),
   )
   return new LockstepError(

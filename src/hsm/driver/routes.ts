@@ -36,7 +36,7 @@ export function routeTargets(
         listedClusters,
       })
       const routed = { ...target, hsms, entry }
-      requireOwnAddresses(routed, options)
+      requireUnambiguousAddresses(routed, options)
       return routed
     }),
   )
@@ -61,24 +61,24 @@ export async function findUnreachable(
     ),
   )
   const failed = connections.filter(({ failures }) => failures.length > 0)
-  const first = failed[0]?.target
-  if (first === undefined) return null
-  const own = failed.filter(({ target }) => target === first)
+  const failedTarget = failed[0]?.target
+  if (failedTarget === undefined) return null
+  const failedOfTarget = failed.filter(({ target }) => target === failedTarget)
   const hasRoute = connections.some(
-    ({ target, failures }) => target.clusterId === first.clusterId && failures.length === 0,
+    ({ target, failures }) => target.clusterId === failedTarget.clusterId && failures.length === 0,
   )
-  const cluster = listedClusters.find(({ clusterId }) => clusterId === first.clusterId)
+  const cluster = listedClusters.find(({ clusterId }) => clusterId === failedTarget.clusterId)
   return new HsmFailure(
     'unreachable',
-    own.map(({ hsm, failures }) => `${hsm.hsmId} at ${failures.join(', and at ')}.`),
-    locationOf({ ...first, hsms: own.map(({ hsm }) => hsm) }),
+    failedOfTarget.map(({ hsm, failures }) => `${hsm.hsmId} at ${failures.join(', and at ')}.`),
+    locationOf({ ...failedTarget, hsms: failedOfTarget.map(({ hsm }) => hsm) }),
     hasRoute
       ? 'Another HSM in this cluster is reachable, so this HSM may have failed. AWS replaces failed HSMs automatically.'
       : networkRemedy(port, cluster?.securityGroup),
   )
 }
 
-/** Says what a host needs to reach the HSMs of a cluster. */
+/** Returns the remedy that says what a host needs to reach the HSMs of a cluster. */
 function networkRemedy(port: number, securityGroup = "the cluster's security group"): string {
   return `Check the routes to and from this host, and that ${securityGroup} allows TCP ${port}. A host in another Region or VPC also needs peering or a transit gateway.`
 }
@@ -87,7 +87,7 @@ function networkRemedy(port: number, securityGroup = "the cluster's security gro
  * The failures that a bad certificate can cause. The utilities' messages for a bad certificate are
  * mostly unknown, so the output can't show whether that was the cause.
  */
-const UNEXPLAINED: readonly HsmFailureKind[] = [
+const POSSIBLE_CERTIFICATE_FAILURES: readonly HsmFailureKind[] = [
   'not-responding',
   'disconnected',
   'turned-away',
@@ -104,7 +104,8 @@ export function explainFailedStart(
   targets: readonly RoutedTarget[],
   options: ClientOptions,
 ): unknown {
-  if (!(error instanceof HsmFailure) || !UNEXPLAINED.includes(error.kind)) return error
+  if (!(error instanceof HsmFailure) || !POSSIBLE_CERTIFICATE_FAILURES.includes(error.kind))
+    return error
   for (const { clusterId, entry } of targets) {
     const cluster = options.listedClusters().find((candidate) => candidate.clusterId === clusterId)
     const fault = findCertificateFault(entry, cluster, Date.now())
@@ -120,7 +121,7 @@ export function explainFailedStart(
  * can overlap, and a utility doesn't say which cluster it has reached. An address is trusted if the
  * host's client config lists it for this cluster.
  */
-function requireOwnAddresses(
+function requireUnambiguousAddresses(
   target: RoutedTarget,
   { utility, listedClusters }: ClientOptions,
 ): void {
@@ -128,19 +129,20 @@ function requireOwnAddresses(
   // An entry without a cluster ID may belong to the other cluster. It's accepted anyway if the
   // utility's client config has no field for a cluster ID, as with CMU.
   const isOwnEntry = clusterId === target.clusterId || !capabilitiesOf(utility).configHasClusterIds
-  // A file with only the root of a chain doesn't show which clusters the utility would accept.
-  const own = listedClusters().find((cluster) => cluster.clusterId === target.clusterId)
-  const mayBeRoot = checkIssuer(caFile, own) === false
+  // If the CA file didn't issue this cluster's own certificate, it may have only the root of a
+  // chain. We then can't tell from it which other clusters the utility would accept.
+  const ownCluster = listedClusters().find((cluster) => cluster.clusterId === target.clusterId)
+  const mayBeRoot = checkIssuer(caFile, ownCluster) === false
   for (const address of target.hsms.map(hostnameOf)) {
     if (isOwnEntry && hostnames.includes(address)) continue
     // A cluster from another CA is no risk, because the utility refuses to connect to it.
-    const other = otherClustersAt(address, target.clusterId, listedClusters()).find(
+    const otherCluster = otherClustersAt(address, target.clusterId, listedClusters()).find(
       (cluster) => mayBeRoot || checkIssuer(caFile, cluster) !== false,
     )
-    if (other === undefined) continue
+    if (otherCluster === undefined) continue
     throw new HsmFailure(
       'shared-address',
-      [`${formatCluster(other)} also has an HSM at ${address}.`],
+      [`${formatCluster(otherCluster)} also has an HSM at ${address}.`],
       locationOf(target),
       `Replace one of the two HSMs, so that it gets another address. Or, if this host's route leads to ${target.clusterId}, add the address to that cluster's entry in the host's client config.`,
     )

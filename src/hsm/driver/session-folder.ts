@@ -10,16 +10,18 @@ import { UnexpectedOutputError } from '../api/hsm-client.js'
  * log and tokens, but never a password. The constructor and `write` throw `FILE_UNUSABLE`.
  */
 export class SessionFolder {
-  readonly path = inTempFolder(() => mkdtempSync(resolve(tmpdir(), 'lockstep-session-')))
-  #tokens = 0
+  readonly path = withTempFolderError(() => mkdtempSync(resolve(tmpdir(), 'lockstep-session-')))
+  #tokenCount = 0
 
   /** Returns a file name that this session hasn't used. */
   newTokenName(): string {
-    this.#tokens += 1
-    return `token-${this.#tokens}`
+    this.#tokenCount += 1
+    return `token-${this.#tokenCount}`
   }
 
-  /** Reads a file that the utility wrote. It throws `UnexpectedOutputError` if the file is missing. */
+  /**
+   * Reads a file that the utility wrote. It throws `UnexpectedOutputError` if the file is missing.
+   */
   read(name: string): Uint8Array {
     const content = tryOrNull(() => readFileSync(join(this.path, name)))
     if (content === null)
@@ -30,13 +32,13 @@ export class SessionFolder {
   /** Writes a file, and returns its path. */
   write(name: string, content: string | Uint8Array): string {
     const path = join(this.path, name)
-    inTempFolder(() => writeFileSync(path, content, { mode: 0o600 }))
+    withTempFolderError(() => writeFileSync(path, content, { mode: 0o600 }))
     return path
   }
 
   /** Replaces a token file with its signed version, and returns the name to type at the prompt. */
-  async sign(name: string, signed: (file: Uint8Array) => Promise<string>): Promise<string> {
-    this.write(name, await signed(this.read(name)))
+  async sign(name: string, addSignatures: (file: Uint8Array) => Promise<string>): Promise<string> {
+    this.write(name, await addSignatures(this.read(name)))
     return name
   }
 
@@ -46,7 +48,8 @@ export class SessionFolder {
   }
 }
 
-function inTempFolder<T>(write: () => T): T {
+/** Runs a write in the temporary folder, and turns its error into `FILE_UNUSABLE`. */
+function withTempFolderError<T>(write: () => T): T {
   try {
     return write()
   } catch (error) {

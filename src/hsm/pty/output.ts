@@ -29,25 +29,30 @@ export interface TerminalInput {
  */
 export interface Reply<Name extends string> {
   readonly prompt: Name
+  /** The prompt as it was printed, such as `server0>`. */
   readonly promptLine: string
-  /** Without escape sequences and control characters, except tabs and line feeds. */
+  /** The output without escape sequences and control characters, except tabs and line feeds. */
   readonly text: string
   /**
-   * With control characters, because two names that differ only in a control character are
-   * different names.
+   * The output with its control characters. Parsers of names need it, because two names that differ
+   * only in a control character are different names.
    */
   readonly verbatim: string
 }
 
 /**
- * Limits in characters. For comparison, a list of 1,024 users on one HSM is about 100 KB, and the
- * longest known line has about 120 characters.
+ * The maximum lengths of a reply and of a line, in characters. For comparison, a list of 1,024
+ * users on one HSM is about 100 KB, and the longest known line has about 120 characters.
  */
-const MAX_REPLY = 32 * 1024 * 1024
-const MAX_LINE = 64 * 1024
-/** Includes the escape sequences and anything else that a line editor draws around a prompt. */
-const MAX_PROMPT = 4 * 1024
-const MAX_TRANSCRIPT = 64 * 1024
+const MAX_REPLY_LENGTH = 32 * 1024 * 1024
+const MAX_LINE_LENGTH = 64 * 1024
+/**
+ * The maximum length of a prompt, including the escape sequences and anything else that a line
+ * editor draws around it.
+ */
+const MAX_PROMPT_LENGTH = 4 * 1024
+/** How many characters from the end of each reply are kept for the transcript. */
+const MAX_TRANSCRIPT_LENGTH = 64 * 1024
 
 /** Collects what a utility prints after one input. */
 export class OutputBuffer<Name extends string> {
@@ -64,7 +69,10 @@ export class OutputBuffer<Name extends string> {
   #rest = ''
   #longestLine = 0
 
-  /** @param input null for the output that a program prints when it starts */
+  /**
+   * Creates an empty buffer for the reply to `input`.
+   * @param input null for the output that a program prints when it starts
+   */
   constructor(
     private readonly syntax: OutputSyntax<Name>,
     private readonly input: TerminalInput | null,
@@ -75,21 +83,23 @@ export class OutputBuffer<Name extends string> {
     return this.#piecesLength + this.#line.length + this.#rest.length
   }
 
+  /** Whether the reply or one of its lines is over its limit. Further output is then dropped. */
   get isTooLong(): boolean {
-    return this.length > MAX_REPLY || this.#longestLine > MAX_LINE
+    return this.length > MAX_REPLY_LENGTH || this.#longestLine > MAX_LINE_LENGTH
   }
 
   /** The unfinished line as plain text, cut to the maximum length of a prompt. */
   get lastLine(): string {
-    return stripControlCodes((this.#line + this.#rest).slice(-MAX_PROMPT))
+    return stripControlCodes((this.#line + this.#rest).slice(-MAX_PROMPT_LENGTH))
   }
 
+  /** Adds the next piece of output, which may end anywhere, and filters log entries out of it. */
   add(piece: string): void {
     const end = piece.lastIndexOf('\n') + 1
-    const first = end > 0 ? piece.indexOf('\n') : piece.length
+    const firstLineLength = end > 0 ? piece.indexOf('\n') : piece.length
     this.#longestLine = Math.max(
       this.#longestLine,
-      this.#line.length + this.#rest.length + first,
+      this.#line.length + this.#rest.length + firstLineLength,
       piece.length - end,
     )
     if (this.isTooLong) return
@@ -111,12 +121,12 @@ export class OutputBuffer<Name extends string> {
     const prompt = this.#findPrompt(line, this.input === null || this.#piecesLength > 0)
     if (prompt === null) return null
     const printed = this.#pieces.join('')
-    const answer = (text: string) => withoutEcho(text, this.input?.line).replace(/\n$/, '')
+    const replyText = (text: string) => withoutEcho(text, this.input?.line).replace(/\n$/, '')
     return {
       prompt,
       promptLine: lastRedraw(line),
-      text: answer(stripControlCodes(printed)),
-      verbatim: answer(withPlainLineEnds(printed)),
+      text: replyText(stripControlCodes(printed)),
+      verbatim: replyText(withPlainLineEnds(printed)),
     }
   }
 
@@ -130,13 +140,13 @@ export class OutputBuffer<Name extends string> {
     const printed = `${this.#pieces.join('')}${this.#line}${rest}`.replace(/\n$/, '')
     // A line editor may have drawn the input's line and the prompt's line several times.
     const text = printed
-      .slice(-MAX_TRANSCRIPT)
+      .slice(-MAX_TRANSCRIPT_LENGTH)
       .split('\n')
-      .map((line, at, { length }) =>
-        at === 0 || at === length - 1 ? lastRedraw(line) : stripControlCodes(line),
+      .map((line, index, { length }) =>
+        index === 0 || index === length - 1 ? lastRedraw(line) : stripControlCodes(line),
       )
       .join('\n')
-    if (printed.length > MAX_TRANSCRIPT) return text.slice(text.indexOf('\n') + 1)
+    if (printed.length > MAX_TRANSCRIPT_LENGTH) return text.slice(text.indexOf('\n') + 1)
     // Whatever is on the line of a hidden input may be its echo, or a part of it.
     return this.input?.hidden ? text.replace(/^[^\n]+/, '[not shown]') : text
   }
@@ -168,7 +178,9 @@ export class OutputBuffer<Name extends string> {
   }
 
   #findPrompt(line: string, isOwnLine: boolean): Name | null {
-    return line.length > MAX_PROMPT ? null : this.syntax.findPrompt(lastRedraw(line), isOwnLine)
+    return line.length > MAX_PROMPT_LENGTH
+      ? null
+      : this.syntax.findPrompt(lastRedraw(line), isOwnLine)
   }
 
   #withoutLog(text: string): string | null {
@@ -176,6 +188,7 @@ export class OutputBuffer<Name extends string> {
   }
 }
 
+/** Removes the terminal's echo of the typed line from the start of a reply. */
 function withoutEcho(text: string, typed: string | undefined): string {
   if (typed === undefined) return text
   // A line editor that repaints shows the prompt again, with the input after it.
@@ -185,7 +198,7 @@ function withoutEcho(text: string, typed: string | undefined): string {
   return body.startsWith(`${typed}\n`) ? body.slice(typed.length + 1) : text
 }
 
-/** Whatever moves the cursor to the first column. */
+/** Matches a carriage return, or an escape sequence that moves the cursor to the first column. */
 const LINE_START = new RegExp(String.raw`\r|${ESCAPE}\[(?:[01]?G|\d*(?:;1?)?H)`)
 
 /** Returns the last version of a line that a line editor may have redrawn several times. */

@@ -4,7 +4,7 @@ import { OutputBuffer, type OutputSyntax, type Reply, type TerminalInput } from 
 import { requireOneLine } from './safe-input.js'
 import type { Terminal } from './terminal.js'
 
-/** Thrown by `TerminalDriver.expect` if none of the expected prompts appears. */
+/** The error that `TerminalDriver.expect` throws if none of the expected prompts appears. */
 export class NoPromptError extends Error {
   override readonly name = 'NoPromptError'
 
@@ -22,11 +22,11 @@ export interface Turn {
   typed: string | null
 }
 
-/** Stands for a password in a `Turn`. */
+/** The placeholder that a `Turn` has in place of a typed password. */
 export const HIDDEN_INPUT = '[password]'
 
 /** The time limits for one reply. */
-interface Limits {
+interface ReplyLimits {
   /** The longest allowed pause in the output. */
   readonly silenceMs: number
   /** The longest allowed time until the prompt, even if the program keeps printing. */
@@ -35,12 +35,13 @@ interface Limits {
   readonly notice?: { readonly afterMs: number; readonly call: (leftMs: number) => void }
 }
 
+/** How many lines of output an error quotes. */
 const SHOWN_LINES = 8
 /** How often `expect` checks its time limits. */
 const TICK_MS = 250
 /**
- * A tick that takes this long means that the process was frozen, by Ctrl-Z, `docker pause` or a
- * snapshot. That time doesn't count toward the limits.
+ * The threshold for a freeze. If a tick takes this long, this process was frozen, by Ctrl-Z,
+ * `docker pause` or a snapshot. That time doesn't count toward the limits.
  */
 const FROZEN_MS = 1_000
 
@@ -51,14 +52,15 @@ const FROZEN_MS = 1_000
 const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
 
 /**
- * Waits for a prompt, types one line and waits for the next prompt. There is no type-ahead, because
- * a utility reads leftover input as the answer to its next question.
+ * Drives an interactive program, as the Unix tool `expect` does: it waits for a prompt, types one
+ * line and waits for the next prompt. There is no type-ahead, because a utility reads leftover
+ * input as the answer to its next question.
  */
 export class TerminalDriver<Name extends string> {
   /** Resolves to the exit code when the program ends. */
   readonly ended: Promise<number>
   readonly #redactor = new Redactor()
-  readonly #earlier: Turn[] = []
+  readonly #earlierTurns: Turn[] = []
   #output: OutputBuffer<Name>
   #exitCode: number | null = null
   #interruption: Error | null = null
@@ -82,18 +84,19 @@ export class TerminalDriver<Name extends string> {
     })
   }
 
+  /** Whether the program has exited, and all of its output has arrived. */
   get hasEnded(): boolean {
     return this.#exitCode !== null
   }
 
-  /** Null while the program runs. */
+  /** The program's exit code, or null while it runs. */
   get exitCode(): number | null {
     return this.#exitCode
   }
 
   /** Tells whether a wrapper waits for an answer before it starts the program. */
   get isWrapperAsking(): boolean {
-    return this.#earlier.length === 0 && WRAPPER_QUESTION.test(this.#output.lastLine)
+    return this.#earlierTurns.length === 0 && WRAPPER_QUESTION.test(this.#output.lastLine)
   }
 
   /** Returns the prompt that the program waits at, or null while it works. */
@@ -108,7 +111,7 @@ export class TerminalDriver<Name extends string> {
 
   /** Returns what was printed and typed so far, without passwords and log entries. */
   turns(): Turn[] {
-    return [...this.#earlier, { printed: this.lastOutput(), typed: null }]
+    return [...this.#earlierTurns, { printed: this.lastOutput(), typed: null }]
   }
 
   /** Returns the session as a terminal has shown it, without passwords and log entries. */
@@ -142,7 +145,7 @@ export class TerminalDriver<Name extends string> {
       // CloudHSM CLI answers in JSON, which escapes quotes and backslashes.
       this.#redactor.add(JSON.stringify(input.line).slice(1, -1), shown)
     }
-    this.#earlier.push(turn)
+    this.#earlierTurns.push(turn)
     this.#output = new OutputBuffer(this.syntax, input)
     // Programs in raw mode read Enter as a carriage return.
     if (!this.hasEnded) this.terminal.type(`${input.line}\r`)
@@ -151,13 +154,13 @@ export class TerminalDriver<Name extends string> {
   /** Waits for one of these prompts. It throws `NoPromptError`, or the error of `interrupt`. */
   async expect(
     prompts: readonly Name[],
-    { silenceMs, replyMs, notice }: Limits,
+    { silenceMs, replyMs, notice }: ReplyLimits,
   ): Promise<Reply<Name>> {
     let pendingNotice = notice
     let waitedMs = 0
     let silentMs = 0
     for (;;) {
-      const reply = this.#replyAt(prompts)
+      const reply = this.#pollReply(prompts)
       if (reply !== null) return reply
       if (silentMs >= silenceMs)
         throw new NoPromptError(
@@ -199,7 +202,11 @@ export class TerminalDriver<Name extends string> {
     clearTimeout(timer)
   }
 
-  #replyAt(prompts: readonly Name[]): Reply<Name> | null {
+  /**
+   * Returns the reply if the program waits at one of these prompts, or null if it's still working.
+   * It throws if waiting any longer is pointless.
+   */
+  #pollReply(prompts: readonly Name[]): Reply<Name> | null {
     if (this.#interruption !== null) throw this.#interruption
     if (this.#output.isTooLong)
       throw new NoPromptError('not-understood', 'The utility printed too much output.')

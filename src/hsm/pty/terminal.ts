@@ -7,8 +7,11 @@ import { tryOrNull } from '../../core/try-or-null.js'
 
 /** A pseudo-terminal with one program running in it. Output arrives in pieces of any size. */
 export interface Terminal {
+  /** Sends text to the program as if it were typed. No line end is added. */
   type(text: string): void
+  /** Kills the program and its process group with SIGKILL. */
   kill(): void
+  /** Calls the listener with each piece of output. */
   onOutput(listener: (piece: string) => void): void
   /**
    * Calls the listener after all output was delivered. If a signal ended the program, the exit code
@@ -17,6 +20,7 @@ export interface Terminal {
   onExit(listener: (exitCode: number) => void): void
 }
 
+/** How to start a program: its arguments, its working folder and the signals that it ignores. */
 export interface TerminalOptions {
   readonly args: readonly string[]
   readonly cwd: string
@@ -27,14 +31,15 @@ export interface TerminalOptions {
   readonly ignoredSignals: readonly ('HUP' | 'INT' | 'TERM')[]
 }
 
-/** Wide enough that no table row and no echo is wrapped. */
+/** The terminal's width. It's enough that no table row and no echo is wrapped. */
 const COLUMNS = 500
 
 /**
  * The environment variables that a program gets: enough to run, and none that could hold a
  * password.
  */
-const PASSED_ON = /^(PATH|HOME|USER|LOGNAME|LANG|LC_ALL|LC_CTYPE|TZ|LD_LIBRARY_PATH|TMPDIR)$/
+const ALLOWED_VARIABLES =
+  /^(PATH|HOME|USER|LOGNAME|LANG|LC_ALL|LC_CTYPE|TZ|LD_LIBRARY_PATH|TMPDIR)$/
 
 /**
  * Starts a program in a pseudo-terminal, because the utilities read passwords only from one.
@@ -44,39 +49,39 @@ export function startInTerminal(
   path: string,
   { args, cwd, ignoredSignals }: TerminalOptions,
 ): Terminal {
-  const mark = new ExitMarker(randomBytes(8).toString('hex'))
+  const marker = new ExitMarker(randomBytes(8).toString('hex'))
   // The shell stays alive after the program, because a terminal can lose its last output when its
-  // last process ends. The shell prints the program's exit code in a mark, and is then killed.
+  // last process ends. The shell prints the program's exit code in a marker, and is then killed.
   const script = [
     ...ignoredSignals.map((signal) => `trap "" ${signal}`),
     '"$0" "$@"',
-    mark.command,
+    marker.command,
     'while read -r _; do :; done',
   ].join('; ')
   const pty = spawnShell(script, [path, ...args], cwd)
   // The package's types omit `fd`.
   terminalDescriptors.add((pty as typeof pty & { fd: number }).fd)
   const answerTo = createCursorResponder()
-  let markedCode: number | null = null
+  let markerExitCode: number | null = null
   return {
     type: (text) => pty.write(text),
     kill: () => killGroup(pty.pid),
     onOutput: (listener) => {
       pty.onData((piece) => {
-        const { text, exitCode } = mark.take(piece)
+        const { text, exitCode } = marker.take(piece)
         // Answer a cursor query before calling the listener, which may type a command.
         const answer = answerTo(text)
         if (answer !== '') pty.write(answer)
         if (text !== '') listener(text)
         if (exitCode === null) return
-        markedCode = exitCode
+        markerExitCode = exitCode
         killGroup(pty.pid)
       })
     },
     onExit: (listener) => {
-      // There is no mark if the shell was killed with the program.
+      // There is no marker if the shell was killed with the program.
       pty.onExit(({ exitCode, signal }) =>
-        listener(markedCode ?? (signal ? 128 + signal : exitCode)),
+        listener(markerExitCode ?? (signal ? 128 + signal : exitCode)),
       )
     },
   }
@@ -86,7 +91,7 @@ export function startInTerminal(
  * A program's query for the cursor's position, and the answer "row 1, column 1".
  * Source: ECMA-48, sections 8.3.35 and 8.3.14.
  */
-const CURSOR_QUESTION = '\u001b[6n'
+const CURSOR_QUERY = '\u001b[6n'
 const CURSOR_AT_START = '\u001b[1;1R'
 
 /**
@@ -95,14 +100,14 @@ const CURSOR_AT_START = '\u001b[1;1R'
  * no prompt until they get an answer.
  */
 export function createCursorResponder(): (piece: string) => string {
-  let end = ''
+  let recentOutput = ''
   return (piece) => {
-    const text = end.slice(1 - CURSOR_QUESTION.length) + piece
-    end = (end + piece).slice(-COLUMNS)
+    const text = recentOutput.slice(1 - CURSOR_QUERY.length) + piece
+    recentOutput = (recentOutput + piece).slice(-COLUMNS)
     // Don't answer at a password prompt. If the program isn't waiting for the answer, it would read
     // the answer as the start of the password.
-    if (/password:[^\n]*$/i.test(end)) return ''
-    return CURSOR_AT_START.repeat(text.split(CURSOR_QUESTION).length - 1)
+    if (/password:[^\n]*$/i.test(recentOutput)) return ''
+    return CURSOR_AT_START.repeat(text.split(CURSOR_QUERY).length - 1)
   }
 }
 
@@ -124,12 +129,12 @@ function spawnShell(script: string, args: string[], cwd: string) {
       "lockstep runs AWS's utility and your hooks in Bash. Install it, or link that path to it.",
     )
   }
-  const closings = [...terminalDescriptors].map((fd) => `exec ${fd}>&-; `).join('')
+  const closeCommands = [...terminalDescriptors].map((fd) => `exec ${fd}>&-; `).join('')
   const env = Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => PASSED_ON.test(name)),
+    Object.entries(process.env).filter(([name]) => ALLOWED_VARIABLES.test(name)),
   )
   try {
-    return nodePty.spawn(BASH, ['-p', '-c', closings + script, ...args], {
+    return nodePty.spawn(BASH, ['-p', '-c', closeCommands + script, ...args], {
       name: 'dumb',
       cols: COLUMNS,
       rows: 50,
@@ -155,42 +160,51 @@ function killGroup(pid: number): void {
 }
 
 /** The character that begins and ends an `ExitMarker`. Neither utility prints it. */
-const EDGE = '\x1e'
+const MARKER_DELIMITER = '\x1e'
 
 /**
  * A marker that the shell prints after the program has ended, with the program's exit code. It
  * contains a random number, so that the program's own output can't be mistaken for the marker.
  */
 export class ExitMarker {
-  /** The shell command that prints the mark. */
+  /** The shell command that prints the marker. */
   readonly command: string
-  readonly #begin: string
-  /** The end of the previous piece, held back because it may be the beginning of the mark. */
-  #held = ''
+  readonly #prefix: string
+  /** The end of the previous piece, held back because it may be the beginning of the marker. */
+  #pending = ''
 
-  /** @param number the random number, in hexadecimal */
-  constructor(number: string) {
-    this.command = `printf '\\036%s %s\\036' ${number} "$?"`
-    this.#begin = `${EDGE}${number} `
+  /**
+   * Creates the marker for one program.
+   * @param nonce the random number, in hexadecimal
+   */
+  constructor(nonce: string) {
+    this.command = `printf '\\036%s %s\\036' ${nonce} "$?"`
+    this.#prefix = `${MARKER_DELIMITER}${nonce} `
   }
 
   /**
-   * Removes the mark from the next piece of output, even if the mark is split across pieces.
-   * `exitCode` is null until the whole mark has arrived.
+   * Removes the marker from the next piece of output, even if the marker is split across pieces.
+   * `exitCode` is null until the whole marker has arrived.
    */
   take(piece: string): { readonly text: string; readonly exitCode: number | null } {
-    const output = this.#held + piece
-    const from = this.#beginIn(output)
-    this.#held = output.slice(from)
-    const code = this.#held.slice(this.#begin.length)
-    const end = code.indexOf(EDGE)
+    const output = this.#pending + piece
+    const from = this.#findStart(output)
+    this.#pending = output.slice(from)
+    const code = this.#pending.slice(this.#prefix.length)
+    const end = code.indexOf(MARKER_DELIMITER)
     return { text: output.slice(0, from), exitCode: end < 0 ? null : Number(code.slice(0, end)) }
   }
 
-  /** Returns the index at which the mark may begin, or the length of `output` if there is none. */
-  #beginIn(output: string): number {
-    for (let at = output.indexOf(EDGE); at >= 0; at = output.indexOf(EDGE, at + 1)) {
-      if (this.#begin.startsWith(output.slice(at, at + this.#begin.length))) return at
+  /**
+   * Returns the index at which the marker may begin, or the length of `output` if there is none.
+   */
+  #findStart(output: string): number {
+    for (
+      let index = output.indexOf(MARKER_DELIMITER);
+      index >= 0;
+      index = output.indexOf(MARKER_DELIMITER, index + 1)
+    ) {
+      if (this.#prefix.startsWith(output.slice(index, index + this.#prefix.length))) return index
     }
     return output.length
   }

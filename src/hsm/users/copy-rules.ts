@@ -11,8 +11,8 @@ import { lacksUser, requireRotatable } from './listed-users.js'
 export interface SyncDestination {
   readonly target: Target
   /**
-   * `keep` if CloudHSM CLI is used and the cluster already has the user, because AWS doesn't say
-   * what `user replicate` does in that case.
+   * What happens to the user there. It's `keep` if CloudHSM CLI is used and the cluster already has
+   * the user, because AWS doesn't say what `user replicate` does in that case.
    */
   readonly action: 'create' | 'overwrite' | 'keep'
 }
@@ -41,10 +41,13 @@ export function planDestination(
  * under the same ID, or have neither the user nor the ID.
  */
 export function canSyncUser(row: HsmUser, destination: readonly HsmUser[]): boolean {
-  const withSameId = destination.find(({ userId }) => userId === row.userId)
-  return row.userId !== null && withSameId === findUser(destination, row)
+  const userWithSameId = destination.find(({ userId }) => userId === row.userId)
+  return row.userId !== null && userWithSameId === findUser(destination, row)
 }
 
+/**
+ * Throws `USER_NOT_ROTATABLE` if the user has MFA or a quorum key, or if `canSyncUser` is false.
+ */
 function requireSyncable({ target, users }: UserListing, row: HsmUser): void {
   if (row.mfa || row.mofnPubKey) {
     throw new LockstepError(
@@ -54,9 +57,9 @@ function requireSyncable({ target, users }: UserListing, row: HsmUser): void {
     )
   }
   if (canSyncUser(row, users)) return
-  const other = users.find(({ userId }) => userId === row.userId)
-  const reason = other
-    ? `Its ID ${row.userId} belongs to ${other.name} there, which could be overwritten.`
+  const userWithSameId = users.find(({ userId }) => userId === row.userId)
+  const reason = userWithSameId
+    ? `Its ID ${row.userId} belongs to ${userWithSameId.name} there, which could be overwritten.`
     : `Its ID is ${findUser(users, row)?.userId} there, and ${row.userId} at the source.`
   throw new LockstepError(
     'USER_NOT_ROTATABLE',

@@ -31,8 +31,9 @@ const FIXED_BY_A_WRITE = ['cluster-coverage', 'locked']
  * The number of failed logins that locks a user. CMU shows only the count, and not the lock.
  * Source: AWS CloudHSM User Guide, `loginLogout`.
  *
- * Clusters from before February 2018 allow 20 failed logins. There, a change may take a working
- * Region for a broken one, and stop it first or without a warning.
+ * Clusters from before February 2018 allow 20 failed logins. On those, a user with five failures
+ * looks locked but isn't. A change may then mistake a working Region for a broken one, and stop its
+ * applications first or without a warning.
  */
 export const LOCKOUT_THRESHOLD = 5
 
@@ -46,15 +47,17 @@ export function mayLockAtNextFailure(row: HsmUser | undefined): boolean {
   return (row?.loginFailureCount ?? 0) >= LOCKOUT_THRESHOLD - 1
 }
 
-/** Tells whether a listing has a user on each of its HSMs, and locked on none. */
+/** Tells whether a user exists on every HSM of a listing's target, and is locked on none. */
 export function canLogIn({ users }: UserListing, user: HsmUserRef): boolean {
   return !lacksUser(users, user) && !isLocked(findUser(users, user))
 }
 
 /**
- * Tells whether it's left to a login to decide about a user. CMU's count alone rules nothing out,
- * because an HSM may allow more failed logins than we believe. Otherwise lockstep could stop a Region
- * that works, or refuse the only admin who could repair one.
+ * Tells whether a login is worth trying: the user exists, and isn't known to be locked.
+ *
+ * With CMU, that is true of every listed user. CMU shows only the count of failed logins, and an
+ * HSM may allow more of them than `LOCKOUT_THRESHOLD`. If lockstep went by the count, it could stop
+ * a Region that works, or refuse the only admin who could repair one.
  */
 export function mayTryLogin(listing: UserListing, user: HsmUserRef): boolean {
   return canLogIn(listing, user) || findUser(listing.users, user)?.locked === null
@@ -103,15 +106,17 @@ export function requireAdmin(
 }
 
 /**
- * Returns the admin that will probably log in: `second` if a change may try only that one, and
- * otherwise `admin`.
+ * Returns the admin that will probably log in. That is `admin`, unless it's missing or locked and
+ * `secondAdmin` isn't.
  */
 export function likelyAdmin(
   listing: UserListing,
   admin: HsmUserRef,
-  second: HsmUserRef | undefined,
+  secondAdmin: HsmUserRef | undefined,
 ): HsmUserRef {
-  return second && !mayTryLogin(listing, admin) && mayTryLogin(listing, second) ? second : admin
+  return secondAdmin && !mayTryLogin(listing, admin) && mayTryLogin(listing, secondAdmin)
+    ? secondAdmin
+    : admin
 }
 
 /**
@@ -119,21 +124,21 @@ export function likelyAdmin(
  * @throws {LockstepError} `USER_NOT_ROTATABLE` if setting the password would do harm, or can't work
  */
 export function requireRotatable({ target, users }: UserListing, user: HsmUserRef): void {
-  const who = `${formatUser(user)} on ${formatTarget(target)}`
+  const subject = `${formatUser(user)} on ${formatTarget(target)}`
   const row = findUser(users, user)
   if (row === undefined) {
     const namesake = users.find(({ name }) => sameName(name, user.name))
     if (namesake === undefined) return
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
-      `${who} is listed as ${formatUser(namesake)}`,
+      `${subject} is listed as ${formatUser(namesake)}`,
       'Check "users" in lockstep.yaml.',
     )
   }
   if (row.mfa || row.mofnPubKey) {
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
-      `${who} has MFA or a quorum key`,
+      `${subject} has MFA or a quorum key`,
       "Changing the password would remove the user's MFA or quorum key. Use AWS's utility for this user.",
     )
   }
@@ -141,13 +146,17 @@ export function requireRotatable({ target, users }: UserListing, user: HsmUserRe
   if (differences.length > 0) {
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
-      `${who} is inconsistent: ${formatList(differences)}`,
+      `${subject} is inconsistent: ${formatList(differences)}`,
       "Repair the user with AWS's utility first.",
     )
   }
 }
 
-/** @throws {LockstepError} `USER_NOT_FOUND` if no target has the user, which suggests a typo */
+/**
+ * Checks that at least one target has a user. With no listings, it passes.
+ * @param namedIn where the user's name came from, for the remedy
+ * @throws {LockstepError} `USER_NOT_FOUND` if no target has the user, which suggests a typo
+ */
 export function requireUserListed(
   listings: readonly UserListing[],
   user: HsmUserRef,
@@ -163,7 +172,8 @@ export function requireUserListed(
 }
 
 /**
- * Describes on which targets a user is missing or locked, or returns null.
+ * Returns a phrase such as `app is locked on hsm-a (eu-west-1)`, or null if the user is neither
+ * missing nor locked on any target.
  */
 export function describeMissingOrLocked(
   listings: readonly UserListing[],
@@ -172,8 +182,8 @@ export function describeMissingOrLocked(
   const unusable = listings.filter((listing) => !canLogIn(listing, user))
   const byFault = groupBy(unusable, ({ users }) => (lacksUser(users, user) ? 'missing' : 'locked'))
   const faults = [...byFault].map(
-    ([fault, alike]) =>
-      `${fault} on ${formatList(alike.map(({ target }) => formatTarget(target)))}`,
+    ([fault, group]) =>
+      `${fault} on ${formatList(group.map(({ target }) => formatTarget(target)))}`,
   )
   return faults.length === 0 ? null : `${user.name} is ${faults.join(', and ')}`
 }
@@ -188,7 +198,10 @@ export function lacksUser(users: readonly HsmUser[], user: HsmUserRef): boolean 
   return findUser(users, user)?.inconsistent.includes('cluster-coverage') ?? true
 }
 
-/** Returns a remedy with the listed users whose names are similar, if there are any. */
+/**
+ * Returns a list with one "Did you mean …?" sentence, or an empty list if no user has a similar
+ * name.
+ */
 export function suggestSimilarUsers(user: HsmUserRef, users: readonly HsmUser[]): string[] {
   const similar = closestMatches(formatUser(user), users.map(formatUser))
   return similar.length === 0 ? [] : [`Did you mean ${formatList(similar, 'or')}?`]

@@ -103,9 +103,9 @@ test.each<[string, (path: string) => unknown]>([
     },
   ],
 ])('%s in the folder gets a warning, and the person can still sign', async (_, plant) => {
-  const { answer } = requestPathsOf(folder, 'alice', REQUEST)
-  await plant(answer)
-  const collector = collectorOf(() => unlink(answer).then(() => approve()))
+  const { signature } = requestPathsOf(folder, 'alice', REQUEST)
+  await plant(signature)
+  const collector = collectorOf(() => unlink(signature).then(() => approve()))
   expect(await collect(alice('dir', folder), collector)).toEqual([SIGNATURE])
   expect(io.warnings).toHaveLength(1)
 })
@@ -117,7 +117,7 @@ describe('approve', () => {
     await screen.until(/Sign it\?/)
     screen.type('y\r')
     expect(await screen.ended).toBe(0)
-    const answer = await readFile(requestPathsOf(folder, 'alice', REQUEST).answer, 'utf8')
+    const answer = await readFile(requestPathsOf(folder, 'alice', REQUEST).signature, 'utf8')
     expect(Buffer.from(answer, 'base64')).toEqual(SIGNATURE)
   })
 
@@ -153,7 +153,7 @@ describe('approve', () => {
     await plantRequest({})
     await plantRequest({ purpose: 'another' }, 'alice_b')
     await mkdir(join(folder, 'alice-folder.json'))
-    expect(await approve()).toEqual([requestPathsOf(folder, 'alice', REQUEST).answer])
+    expect(await approve()).toEqual([requestPathsOf(folder, 'alice', REQUEST).signature])
   })
 })
 
