@@ -7,7 +7,6 @@ import { findUser, type HsmUserRef, sameUser } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
 import { formatList } from '../core/text/format.js'
 import type { KeyListing } from '../family/keys/compare-keys.js'
-import { verifiedCredentials } from '../family/keys/keys.js'
 import { describeAdminRefusal } from '../family/logins/admin-error.js'
 import { isAdminRefused, logInAdmin } from '../family/logins/admin-login.js'
 import { adminScopeOf } from '../family/logins/admin-scope.js'
@@ -16,7 +15,12 @@ import { type GuardedCluster, LoginGuard, type LoginResult } from '../family/log
 import { readValidState } from '../family/regions/region.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../family/regions/targets.js'
 import { watchForChange } from '../family/regions/watch.js'
-import { credentialFor, hasAllCredentials, onePerIdentity } from '../family/secrets/credentials.js'
+import {
+  credentialFor,
+  hasAllCredentials,
+  onePerIdentity,
+  verifiedCredentials,
+} from '../family/secrets/credentials.js'
 import { findSkippedCluster } from '../family/settings/skip.js'
 import { desiredGeneration, hasCredential, hasUser } from '../family/state/history.js'
 import type { StoredState } from '../family/state/stored-state.js'

@@ -1,15 +1,9 @@
 // What `check`, `keys sync` and a rotation all need to know about keys.
 
 import { groupBy } from '../../core/collections.js'
-import type { ClusterId } from '../../core/ids.js'
 import { type HsmUserRef, sameName } from '../../core/model/hsm-user.js'
-import type { Credential } from '../../core/model/password.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
 import type { TokenKey } from '../../hsm/api/hsm-client.js'
-import { credentialFor, credentialsOf } from '../secrets/credentials.js'
-import type { FamilySettings } from '../settings/settings.js'
-import { type RegionState, userRecord } from '../state/document.js'
-import { generationById } from '../state/history.js'
 
 /**
  * Returns the keys that have no match in `others`. Keys are matched by `identity`, because a key's
@@ -46,18 +40,6 @@ export function findUnusable(
 /** Only a key's owner can share or copy it. */
 export function isOwnedBy({ owner }: TokenKey, { name }: HsmUserRef): boolean {
   return owner !== null && sameName(owner, name)
-}
-
-/** Returns the password that the state has verified on a cluster, for each user that has one. */
-export function verifiedCredentials(
-  settings: FamilySettings,
-  state: RegionState,
-  clusterId: ClusterId,
-): Credential[] {
-  return settings.users.flatMap((user) => {
-    const generation = generationById(state, userRecord(state, clusterId, user).generation)
-    return credentialFor([user], credentialsOf(settings, generation)) ?? []
-  })
 }
 
 /** Every crypto user sees and can use a public key, so nobody has to share it. */

@@ -1,7 +1,7 @@
 // The advice after a failover. The Regions that work have the traffic now, so it names another
 // change only if a failover can't help.
 
-import { verifiedCredentials } from '../keys/keys.js'
+import { verifiedCredentials } from '../secrets/credentials.js'
 import { regionsWhere } from '../regions/status.js'
 import { type Advice, type FailoverAction, remedyThen } from './advice.js'
 import {

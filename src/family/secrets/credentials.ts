@@ -1,7 +1,9 @@
+import type { ClusterId } from '../../core/ids.js'
 import { canonicalUser, type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
 import type { FamilySettings } from '../settings/settings.js'
-import type { Generation } from '../state/document.js'
+import { type Generation, type RegionState, userRecord } from '../state/document.js'
+import { generationById } from '../state/history.js'
 
 /**
  * A *slot* is one credential that applications get. It lists the users who can fill it: a single user, or
@@ -65,6 +67,18 @@ export function credentialsOf(
     return password === undefined ? [] : [{ user, password }]
   })
   return onePerIdentity(settings, credentials)
+}
+
+/** Returns the password that the state has verified on a cluster, for each user that has one. */
+export function verifiedCredentials(
+  settings: FamilySettings,
+  state: RegionState,
+  clusterId: ClusterId,
+): Credential[] {
+  return settings.users.flatMap((user) => {
+    const generation = generationById(state, userRecord(state, clusterId, user).generation)
+    return credentialFor([user], credentialsOf(settings, generation)) ?? []
+  })
 }
 
 /** Tells whether a list has this user with this password. */

@@ -13,12 +13,16 @@ import { formatCluster } from '../../core/model/cluster.js'
 import type { Credential } from '../../core/model/password.js'
 import { formatList, pluralize } from '../../core/text/format.js'
 import { keysDetail } from '../../family/keys/key-findings.js'
-import { isPublic, verifiedCredentials } from '../../family/keys/keys.js'
+import { isPublic } from '../../family/keys/keys.js'
 import { shareOwnKeys } from '../../family/keys/share-keys.js'
 import { noKeysError } from '../../family/logins/login.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import type { Finding } from '../../family/results/findings.js'
-import { credentialFor, credentialsOf } from '../../family/secrets/credentials.js'
+import {
+  credentialFor,
+  credentialsOf,
+  verifiedCredentials,
+} from '../../family/secrets/credentials.js'
 import { rulesOfLastDecision } from '../../family/state/decisions.js'
 import { isUnfinished, rollbackToSuggest } from '../../family/state/history.js'
 import { wasRefused } from '../../family/state/refusals.js'
