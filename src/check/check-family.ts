@@ -31,7 +31,7 @@ import type { Condition } from '../family/regions/condition.js'
 import { CONDITIONS, isStopped } from '../family/regions/condition.js'
 import type { HistoryEntry } from '../family/regions/history-entries.js'
 import { type FamilyReading, fetchAllRegions, regionFrom } from '../family/regions/read-family.js'
-import { fetchState, type Region } from '../family/regions/region.js'
+import type { Region } from '../family/regions/region.js'
 import {
   computeStatus,
   describeOutage,
@@ -272,7 +272,7 @@ async function runChecks(
 async function askFirst(family: FamilyContext, name: RegionName) {
   const [clusters, state] = await Promise.all([
     catchExpected(family.listClusters(name)),
-    catchExpected(fetchState(family, name)),
+    catchExpected(family.states.readUnchecked(name)),
   ])
   return { name, clusters, state }
 }

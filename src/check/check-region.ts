@@ -10,7 +10,7 @@ import { compareKeys, type KeyListing } from '../family/keys/compare-keys.js'
 import { reportGaps } from '../family/keys/key-findings.js'
 import { isPublic } from '../family/keys/keys.js'
 import { noKeysError } from '../family/logins/login.js'
-import { publishedCredentials, readValidState } from '../family/regions/region.js'
+import { publishedCredentials } from '../family/regions/region.js'
 import { startedClusters } from '../family/regions/targets.js'
 import { Findings } from '../family/results/findings.js'
 import { identitiesWithoutPassword } from '../family/secrets/credentials.js'
@@ -62,7 +62,7 @@ export async function checkRegion(
   // password that was just read. But that rotation has also written a newer state, so this check's
   // attempt to record the refusal fails, and no false refusal is stored.
   if (stateError) findings.addError(stateError)
-  const state = stateError ? null : await findings.tryOrAdd(() => readValidState(family, name))
+  const state = stateError ? null : await findings.tryOrAdd(() => family.states.read(name))
   const secrets = await findings.tryOrAdd(() => readSecrets(family, name))
   if (state && secrets) health.region = { name, clusters: listed, state, secrets }
 

@@ -12,7 +12,6 @@ import { isAdminRefused, logInAdmin } from '../family/logins/admin-login.js'
 import { adminScopeOf } from '../family/logins/admin-scope.js'
 import { describeFailedLogins, quoteFailures } from '../family/logins/login.js'
 import { type GuardedCluster, LoginGuard, type LoginResult } from '../family/logins/login-guard.js'
-import { readValidState } from '../family/regions/region.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../family/regions/targets.js'
 import { watchForChange } from '../family/regions/watch.js'
 import {
@@ -297,7 +296,7 @@ async function checkRotatedAdmin(
   credential: Credential,
 ): Promise<void> {
   if (family.admins === null) return
-  const { document } = await readValidState(family.admins, cluster.region)
+  const { document } = await family.admins.states.read(cluster.region)
   const desired = desiredGeneration(document)
   const where = formatCluster(cluster)
   const remedy = { needs: 'admin-rotation' } as const

@@ -1,6 +1,5 @@
 import type { RegionName } from '../core/ids.js'
 import type { FamilyContext } from '../family/context/family.js'
-import { readValidState } from '../family/regions/region.js'
 import { type PublishedSecret, readSecret, secretsOf } from '../family/secrets/published-secret.js'
 import { parseSecretSource, readPassword } from '../family/settings/password-source.js'
 import { type LocalSettings, settingsIn } from '../family/settings/settings.js'
@@ -26,10 +25,10 @@ async function checkState(family: FamilyContext, region: RegionName): Promise<st
   if (kind === 'file') {
     // Only test that the folder is writable, because reading the state would ask for its
     // passphrase.
-    await family.stateOf(region).requireWritable({ id: '', text: null })
+    await family.states.backendOf(region).requireWritable({ id: '', text: null })
     return `this account can write the folder ${value}`
   }
-  await readValidState(family, region)
+  await family.states.read(region)
   return `${value} can be read`
 }
 

@@ -4,7 +4,6 @@
 import { catchExpected, LockstepError, settleAll } from '../core/errors/errors.js'
 import { chooseClusters } from '../discovery/choose-clusters.js'
 import type { FamilyContext } from '../family/context/family.js'
-import { readState } from '../family/regions/region.js'
 import { asksForPassphrase } from '../family/settings/settings.js'
 import { readUsers, type UserListing } from '../hsm/api/hsm-client.js'
 import { activeTargets } from '../hsm/api/target.js'
@@ -16,8 +15,10 @@ export async function requireOwnStates(family: FamilyContext): Promise<void> {
   await Promise.allSettled(regions.map((region) => family.listClusters(region)))
   for (const owner of [family, family.admins]) {
     if (owner === null || asksForPassphrase(owner.settings)) continue
-    await Promise.all(regions.map((region) => catchExpected(readState(owner, region))))
-    const [foreign] = owner.foreignStates.values()
+    await Promise.all(
+      regions.map((region) => catchExpected(owner.states.readEvenIfDamaged(region))),
+    )
+    const [foreign] = owner.states.foreignErrors()
     if (foreign) throw foreign
   }
 }

@@ -11,12 +11,7 @@ import type { FamilyContext } from '../family/context/family.js'
 import { LoginGuard } from '../family/logins/login-guard.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { readRegions } from '../family/regions/read-family.js'
-import {
-  damageError,
-  publishedCredentials,
-  type Region,
-  type RegionsByName,
-} from '../family/regions/region.js'
+import { publishedCredentials, type Region, type RegionsByName } from '../family/regions/region.js'
 import { type ActiveClusterWithState, changeableClusters } from '../family/regions/targets.js'
 import { watchForChange } from '../family/regions/watch.js'
 import { credentialFor, verifiedCredentials } from '../family/secrets/credentials.js'
@@ -95,7 +90,7 @@ function requireUsable(
 ): Region {
   const region = allRegions.get(name) as Region | LockstepError
   if (region instanceof LockstepError) throw region
-  const damage = damageError(family, region.state)
+  const damage = family.states.damageError(region.state)
   if (damage) throw damage
   const blocker = describeChange(family, name, region.state.document)
   if (blocker) throw blocker.withRemedy(nextStep(family, allRegions, skip))

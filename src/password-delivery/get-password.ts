@@ -18,7 +18,7 @@ import { encodingsOf, Redactor } from '../core/text/redactor.js'
 import { Secret } from '../core/text/secret.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { requireAdmins } from '../family/logins/admin-state.js'
-import { readValidState, requireOwnAccount } from '../family/regions/region.js'
+import { requireOwnAccount } from '../family/regions/region.js'
 import { credentialFor, credentialsOf } from '../family/secrets/credentials.js'
 import type { FamilySettings } from '../family/settings/settings.js'
 import { type Generation, userRecord } from '../family/state/document.js'
@@ -167,7 +167,7 @@ async function getAdminPassword(
   const [user = settings.users[0]] = request.user ? chooseUsers(settings, request.user) : []
   const region = chooseRegion(settings, request.region)
   await checkAccount(admins, region)
-  const { document } = await readValidState(admins, region)
+  const { document } = await admins.states.read(region)
 
   function chooseGeneration(): string | null | undefined {
     if (at !== undefined)
@@ -257,7 +257,7 @@ async function readGeneration(
   region: RegionName,
   id: string | undefined,
 ): Promise<Generation | undefined> {
-  const state = await readValidState(family, region)
+  const state = await family.states.read(region)
   if (id === undefined && state.document.changing) {
     const message = `A password change is unfinished in ${region}, so its HSMs may refuse this password.`
     family.io.report({ type: 'warning', message })

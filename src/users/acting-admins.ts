@@ -16,7 +16,6 @@ import { clearAdminRefusal, logInAdmin, requireAdminAllowed } from '../family/lo
 import type { AdminLoginCluster, AdminScope } from '../family/logins/admin-scope.js'
 import { readAdminPasswords, readAdminState } from '../family/logins/admin-state.js'
 import { needsNewPassphrase } from '../family/logins/login.js'
-import { readValidState } from '../family/regions/region.js'
 import { type AdminPasswordFlag, PROMPT } from '../family/settings/password-source.js'
 import { liveLease } from '../family/state/lease.js'
 import type { StoredState } from '../family/state/stored-state.js'
@@ -140,7 +139,7 @@ export class ActingAdmins {
     if (family === null) return
     const { settings } = family
     for (const region of new Set(targets.map((target) => target.region))) {
-      const state = await readValidState(family, region)
+      const state = await family.states.read(region)
       const lease = liveLease(state.document, family.clock.now())
       if (lease) {
         throw new LockstepError('IN_USE', `${settings.name} is in use by ${lease.holder}`, {

@@ -17,7 +17,6 @@ import {
   publishedAnywhere,
   type Region,
   readableRegions,
-  readValidState,
 } from '../family/regions/region.js'
 import { credentialsOf, includesCredential } from '../family/secrets/credentials.js'
 import { readSecrets } from '../family/secrets/published-secret.js'
@@ -132,7 +131,7 @@ async function findHolder(
   for (const region of regions) {
     const actions = own.filter(({ target }) => target.region === region).map(({ action }) => action)
     if (actions.length === 0 && region !== from?.region) continue
-    const state = await readValidState(family, region)
+    const state = await family.states.read(region)
     if (hasUser(state.document, user)) return `the state of ${name}`
     // Before the first rotation, only a secret says which password applications use.
     const secrets = actions.includes('overwrite') ? await readSecrets(family, region) : []

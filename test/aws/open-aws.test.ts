@@ -224,7 +224,10 @@ describe('signing in', () => {
         .post('/')
         .reply(400, {}),
     )
-    await Promise.allSettled([family.listClusters(EU.region), family.stateOf(EU.region).read()])
+    await Promise.allSettled([
+      family.listClusters(EU.region),
+      family.states.backendOf(EU.region).read(),
+    ])
     expect(calls.map((call) => call.isDone())).toEqual([true, true])
   })
 

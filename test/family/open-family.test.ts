@@ -169,8 +169,8 @@ describe('an open family', () => {
     await Promise.allSettled([
       family.listClusters(US),
       readAdminPasswords(family),
-      family.stateOf(US).read(),
-      family.stateOf(EU).read(),
+      family.states.backendOf(US).read(),
+      family.states.backendOf(EU).read(),
     ])
     const used = connect.mock.calls.map(
       ([place]) => `${place.region} ${place.profile} ${place.roleArn}`,
@@ -207,7 +207,7 @@ describe('an open family', () => {
     for (const twice of [true, false]) {
       io = new RecordingOperator(['TEST-passphrase'])
       const family = await open()
-      const states = [US, EU].map((region) => family.stateOf(region))
+      const states = [US, EU].map((region) => family.states.backendOf(region))
       await Promise.all(
         states.map(async (state) => state.write(await state.read(), new Secret('{}'))),
       )
@@ -219,9 +219,9 @@ describe('an open family', () => {
     io = new RecordingOperator([await generateIdentity()])
     const real = await open()
     const aws = { ...real.aws, isSimulated: async () => true }
-    const rehearsal = (await open({}, { services: { aws } })).stateOf(US)
+    const rehearsal = (await open({}, { services: { aws } })).states.backendOf(US)
     await rehearsal.write(await rehearsal.read(), new Secret('{}'))
-    expect((await real.stateOf(US).read()).text).toBeNull()
+    expect((await real.states.backendOf(US).read()).text).toBeNull()
   })
 
   test('a hook inherits all but the passwords, and the operator gets its output', async () => {
@@ -241,7 +241,7 @@ describe('an open family', () => {
       printed += text
     }
     const error = await errorOf(
-      family.runHook('after-change', {
+      family.hooks.run('after-change', {
         region: EU,
         users: [LOGIN.user],
         generation: 'g',
@@ -273,8 +273,8 @@ describe('password get', () => {
     process.env['KEY'] = await generateIdentity()
     const hook = 'cd / && lockstep password get --to "file:$OLDPWD/out" > /dev/null'
     const family = await open({ 'state-key': 'env:KEY', 'after-change': hook })
-    await family.stateOf(EU).write(await family.stateOf(EU).read(), stateText)
-    await family.runHook('after-change', {
+    await family.states.backendOf(EU).write(await family.states.backendOf(EU).read(), stateText)
+    await family.hooks.run('after-change', {
       region: EU,
       users: [],
       generation: generation.id,

@@ -151,7 +151,7 @@ test("a hook that would have to ask for the state's passphrase stops the plan", 
   const error = await errorOf(
     world.run((family) => {
       // The states stay those of the world.
-      for (const region of ALL) family.stateOf(region)
+      for (const region of ALL) family.states.backendOf(region)
       Object.assign(family.settings, { state: { kind: 'file', value: '/state' } })
       return change(family, 'rotate', { confirm: world.confirm })
     }),

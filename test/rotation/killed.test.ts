@@ -5,7 +5,6 @@ import { checkFamily } from '../../src/check/check-family.js'
 import { renderPlans } from '../../src/cli/views/plan.js'
 import { questionAbout } from '../../src/cli/views/plan-wording.js'
 import { renderStatus } from '../../src/cli/views/status.js'
-import { readValidState } from '../../src/family/regions/region.js'
 import { killedLease, liveLease } from '../../src/family/state/lease.js'
 import { rotateIfDue } from '../../src/rotation/schedule.js'
 import { readStatus } from '../../src/status/status-report.js'
@@ -66,7 +65,7 @@ test('a check needs attention for the stopped Region, and logs in only in the ot
 
 test("a run that ends after its lease was read doesn't look killed", async () => {
   const world = await worldWithKilledJob()
-  const { document } = await world.run((family) => readValidState(family, US))
+  const { document } = await world.run((family) => family.states.read(US))
   expect(liveLease(document, world.time.now())).not.toBeNull()
   using _ = onSameHost()
   expect(killedLease(document, world.time.now())).toBeNull()

@@ -13,7 +13,7 @@ import type { FamilyContext } from '../../family/context/family.js'
 import { toStep } from '../../family/next-step/to-step.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { readRegions } from '../../family/regions/read-family.js'
-import { damageError, lostRegions, outageOf, readableRegions } from '../../family/regions/region.js'
+import { lostRegions, outageOf, readableRegions } from '../../family/regions/region.js'
 import { computeStatus, interruptedIn, type Status } from '../../family/regions/status.js'
 import {
   type FailedResult,
@@ -103,7 +103,7 @@ async function planFailback(
 
   const flags = { skip: skip.names, except: request.except, 'no-keys': request.keys === false }
   // The usual remedy is a repair, which would leave a lost Region out.
-  const [damage] = regions.flatMap(({ state }) => damageError(family, state) ?? [])
+  const [damage] = regions.flatMap(({ state }) => family.states.damageError(state) ?? [])
   if (damage && !request.takeOver) {
     const command = family.command('dr failback', { ...flags, 'take-over': true })
     const instruction = "Rebuild it from the other Regions' states:"

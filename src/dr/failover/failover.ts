@@ -68,8 +68,8 @@ async function withLostRegions(
   skip: Skip,
   request: FailoverRequest,
 ): Promise<Skip> {
-  family.usesForeignStates = true
-  if (family.admins) family.admins.usesForeignStates = true
+  family.states.allowForeign()
+  family.admins?.states.allowForeign()
   const named = family.settings.regions.filter((region) => request.lost.includes(region))
   const lost = named.length > 0 ? named : (await readFamily(family, skip)).skip.lost
   if (lost.length === 0 && request.lost.length === 0 && !request.all) throw nothingLostError()

@@ -227,7 +227,7 @@ export class FamilyFailover {
   /** Skips the Regions that a repair isn't for, so that an error there can't keep another stopped. */
   #allBut(needy: readonly TimedRegionHealth[]): Skip {
     // A repair merges its Regions' histories, so a state of other clusters waits for a run of its own.
-    const own = needy.filter(({ name }) => !this.family.foreignStates.has(name))
+    const own = needy.filter(({ name }) => !this.family.states.isForeign(name))
     const repaired = own.length > 0 ? own : needy
     const others = this.checked.filter((health) => !repaired.includes(health))
     return this.skip.withRegions(others.map(({ name }) => name))

@@ -71,7 +71,7 @@ function needsFailover(
   const { region } = listed
   if (driftedCredentials(settings, region, region.state.document).length > 0) return false
   // A state of other clusters doesn't say which password these applications have. Only a secret can.
-  const isForeign = context.family.foreignStates.has(region.name)
+  const isForeign = context.family.states.isForeign(region.name)
   const isVouchedFor = region.secrets.some(
     ({ credential }) => credential && isKnown(region.state.document, credential),
   )

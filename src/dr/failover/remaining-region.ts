@@ -25,7 +25,6 @@ import { countKeys } from '../../family/keys/compare-keys.js'
 import { deliverPasswordStep } from '../../family/next-step/delivery.js'
 import type { Condition } from '../../family/regions/condition.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
-import { fetchState } from '../../family/regions/region.js'
 import { startedClusters } from '../../family/regions/targets.js'
 import { type Finding, worstFirst } from '../../family/results/findings.js'
 import type { Outage } from '../../family/state/document.js'
@@ -79,7 +78,7 @@ export async function recordOutage(
 ): Promise<RegionCheckRequest> {
   const [listed, state, caller] = await Promise.all([
     catchExpected(family.listClusters(name)),
-    catchExpected(fetchState(family, name)),
+    catchExpected(family.states.readUnchecked(name)),
     describeCaller(family.aws, family.scopeOf(name)),
   ])
   if (state instanceof LockstepError) return { listed, stateError: state }

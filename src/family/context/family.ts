@@ -1,4 +1,4 @@
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { type Aws, type AwsScope, scopeKey } from '../../aws/aws.js'
 import { describeClusters } from '../../aws/cloudhsm.js'
 import { openAws } from '../../aws/open-aws.js'
@@ -6,7 +6,7 @@ import { AwsSecret } from '../../aws/secret.js'
 import { getOrCreate } from '../../core/collections.js'
 import type { CommandName, FamilyCommandName, FlagsOf } from '../../core/errors/command.js'
 import { LockstepCommand } from '../../core/errors/command.js'
-import { hasCode, LockstepError, Message, Quotation } from '../../core/errors/errors.js'
+import { LockstepError } from '../../core/errors/errors.js'
 import type { GlobalFlags } from '../../core/errors/global-flags.js'
 import { NO_GLOBAL_FLAGS, toEnvVariables } from '../../core/errors/global-flags.js'
 import type { ClusterId, RegionName } from '../../core/ids.js'
@@ -14,15 +14,9 @@ import { type Clock, systemClock } from '../../core/io/clock.js'
 import { type GuardedIo, withInterruptGuard } from '../../core/io/interrupt-guard.js'
 import type { Io } from '../../core/io/io.js'
 import { type Cluster, formatCluster } from '../../core/model/cluster.js'
-import { formatUser, type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
+import { type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
 import type { UtilityName } from '../../core/model/utility.js'
-import {
-  hasControllingTerminal,
-  runShell,
-  type ShellOptions,
-  type ShellResult,
-} from '../../core/os/shell.js'
-import { firstLine, formatDuration } from '../../core/text/format.js'
+import { runShell, type ShellOptions, type ShellResult } from '../../core/os/shell.js'
 import type { Secret } from '../../core/text/secret.js'
 import type { HsmClient } from '../../hsm/api/hsm-client.js'
 import type { Transcript } from '../../hsm/api/transcript.js'
@@ -35,43 +29,18 @@ import {
   type PasswordSource,
   type ReadOptions,
   readPassword,
-  readSource,
   type WhichPassword,
 } from '../settings/password-source.js'
 import {
   type ClusterSettings,
   type FamilySettings,
-  type HookName,
   scopeOf,
   settingsOfAdmins,
   withSignIn,
 } from '../settings/settings.js'
-import type { StateBackend } from '../state/backend.js'
-import { FileBackend } from '../state/file-backend.js'
-import { FileKey, requireNewStateKey } from '../state/file-key.js'
-import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
 import { AdminLoginCache, AdminPasswords } from './admin-passwords.js'
-
-/** The change for which a hook runs. The hook learns of it from its `LOCKSTEP_` variables. */
-export interface HookScope {
-  readonly region: RegionName
-  readonly users: readonly HsmUserRef[]
-  readonly generation: string
-  /** Whether a scheduler has started the run, so that no person watches it even in a terminal. */
-  readonly isJob: boolean
-}
-
-/** Thrown for a hook that has run, and has failed or was ended. */
-export class HookFailure extends LockstepError {
-  constructor(
-    headline: string,
-    readonly tookMs: number,
-    readonly hasTimedOut: boolean,
-  ) {
-    const remedy = 'Its output may say why. Fix that first, since the hook will run again.'
-    super('HOOK_FAILED', headline, remedy)
-  }
-}
+import { FamilyHooks } from './hooks.js'
+import { FamilyStates } from './states.js'
 
 /** A family's connections to the outside world, which tests replace. */
 interface Services {
@@ -141,13 +110,9 @@ export class FamilyContext {
    */
   readonly admins: FamilyContext | null
   readonly adminPasswords: AdminPasswords
-  /** The error of each Region whose state has turned out to belong to other clusters. */
-  readonly foreignStates = new Map<RegionName, LockstepError>()
-  /** Set by a failover, which only warns of such a state. */
-  usesForeignStates = false
-  readonly #states = new Map<RegionName, StateBackend>()
+  readonly states: FamilyStates
+  readonly hooks: FamilyHooks
   readonly #clients = new Map<UtilityName, Promise<HsmClient>>()
-  readonly #fileKeys = new Map<string, FileKey>()
   readonly #signatures: SignatureCollector
 
   constructor(
@@ -163,6 +128,8 @@ export class FamilyContext {
     const { adminPasswords: flags = [], adminMemory } = options
     const readers = { ...this.#readers, init: this.command('init') }
     this.adminPasswords = new AdminPasswords(name, members, flags, readers, adminMemory)
+    this.states = new FamilyStates(this, this.#readers)
+    this.hooks = new FamilyHooks(this)
     this.#signatures = new SignatureCollector(
       settings.signers,
       this.clock,
@@ -201,17 +168,6 @@ export class FamilyContext {
   /** Returns one of the family's secrets. If it's missing, its error names `init`. */
   secretNamed(name: string, scope: AwsScope): AwsSecret {
     return new AwsSecret(this.aws, scope, name, this.command('init'))
-  }
-
-  /** Returns the back end of a Region's state. Repeated calls return the same object. */
-  stateOf(region: RegionName): StateBackend {
-    const { kind, value } = this.settings.state
-    const scope = this.scopeOf(region)
-    return getOrCreate(this.#states, region, () =>
-      kind === 'file'
-        ? new FileBackend(region, () => this.#findFileKey(scope))
-        : new SecretsManagerBackend(this.secretNamed(value, scope), this.clock),
-    )
   }
 
   /**
@@ -276,74 +232,6 @@ export class FamilyContext {
     return readPassword(source, { ...which, ...this.#readers, scope: this.scopeOf(region) })
   }
 
-  /**
-   * Runs a hook for one Region if the settings have it. The hook acts in that Region's account.
-   * If no person watches, it's ended after `hook-timeout`. A signal ends only `before-change`.
-   * @throws {LockstepError} a `HookFailure`, or one of the `AWS_` codes
-   */
-  async runHook(name: HookName, { region, users, generation, isJob }: HookScope): Promise<void> {
-    const command = this.settings.hooks[name]
-    if (command === undefined) return
-    const variables = {
-      ...(await this.aws.variablesForHook(this.scopeOf(region))),
-      LOCKSTEP_REGION: region,
-      AWS_REGION: region,
-      // Version 1 of the AWS CLI and boto3 read only this one.
-      AWS_DEFAULT_REGION: region,
-      LOCKSTEP_USERS: users.map(formatUser).join(' '),
-      LOCKSTEP_GENERATION: generation,
-    }
-    await this.io.flush?.()
-    const { hookTimeoutMs } = this.settings
-    const mayAskPerson = !isJob && hasControllingTerminal()
-    const timeout = mayAskPerson ? null : AbortSignal.timeout(hookTimeoutMs)
-    const interrupt = name === 'before-change' ? this.io.signal : null
-    const startedAt = this.clock.now()
-    const { error } = await this.runCommand(command, {
-      variables,
-      output: 'both',
-      onOutput: (text) => this.io.showHookOutput?.(text),
-      signal: AbortSignal.any([timeout, interrupt].filter((signal) => signal !== null)),
-      // The children of `after-change` may be the applications that it has started.
-      endsChildren: name === 'before-change',
-      hasOwnGroup: !mayAskPerson && name === 'before-change',
-    })
-    if (error === null) return
-    const hasTimedOut = timeout?.aborted ?? false
-    const what = hasTimedOut
-      ? `exceeded its hook-timeout of ${formatDuration(hookTimeoutMs)}`
-      : error
-    throw new HookFailure(
-      `the hook ${name} ${what} in ${region}`,
-      this.clock.now() - startedAt,
-      hasTimedOut,
-    )
-  }
-
-  /**
-   * Lets Bash read the hooks without running them. Otherwise a typo in `after-change` would show
-   * only once applications are stopped.
-   * @throws {LockstepError} `SETTINGS_INVALID`
-   */
-  async requireValidHooks(): Promise<void> {
-    for (const [name, command] of Object.entries(this.settings.hooks)) {
-      if (command === undefined) continue
-      const { error, output } = await this.runCommand(command, {
-        onlyParse: true,
-        output: 'stderr',
-      })
-      if (error === null) continue
-      // Bash's further lines quote the hook, and its first line may quote a word of it. Either may
-      // be a password that lockstep hasn't read yet.
-      const words = firstLine(output.toString()).replace(/`.{7,}/, '...')
-      const reason = words === '' ? error : new Quotation(words)
-      throw new LockstepError(
-        'SETTINGS_INVALID',
-        new Message(`Bash can't read the hook ${name}`, reason),
-      )
-    }
-  }
-
   /** Runs a command of lockstep.yaml in that file's folder, without `CLOUDHSM_PIN`. */
   runCommand(command: string, options: ShellOptions): Promise<ShellResult> {
     const { name, file } = this.settings
@@ -396,36 +284,6 @@ export class FamilyContext {
   #openBeside(settings: FamilySettings): FamilyContext {
     const services = { ...this.options.services, aws: this.aws }
     return new FamilyContext(settings, this.io, { ...this.options, services }, this.listings)
-  }
-
-  async #findFileKey(scope: AwsScope): Promise<FileKey> {
-    const { state, stateKey } = this.settings
-    // A rehearsal in the simulator may use the real lockstep.yaml. Its state goes into a subfolder,
-    // apart from the real state.
-    const subfolder = (await this.aws.isSimulated(scope)) ? 'simulated' : ''
-    const path = join(state.value, subfolder, 'key.age')
-    // All Regions share one key, so a person is asked only once. A key in Secrets Manager is the
-    // exception: each Region reads its own secret, so that it doesn't depend on another Region.
-    const sharedBy = stateKey.kind === 'secretsmanager' ? scope.region : path
-    const read = (isNew: boolean) => this.#readStateKey(scope, isNew)
-    const askAgain = stateKey.kind === 'prompt' ? this.io : undefined
-    return getOrCreate(this.#fileKeys, sharedBy, () => new FileKey(path, read, askAgain))
-  }
-
-  #readStateKey(scope: AwsScope, isNew: boolean): Promise<Secret> {
-    const { name, stateKey, stateName: key } = this.settings
-    const label = isNew
-      ? `a new passphrase to encrypt the ${key} of ${name} (keep it safe)`
-      : `the passphrase for the ${key} of ${name}`
-    const rules = isNew ? { isNew, validate: requireNewStateKey } : {}
-    return readSource(stateKey, { ...this.#readers, ...rules, label, scope }).catch((error) => {
-      if (!hasCode(error, 'USAGE')) throw error
-      throw new LockstepError(
-        'USAGE',
-        `can't ask for the ${key}'s passphrase without a terminal`,
-        'In lockstep.yaml, set state-key to env:NAME, file:PATH or command:CMD.',
-      )
-    })
   }
 }
 

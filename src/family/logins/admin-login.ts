@@ -9,7 +9,6 @@ import type { Target } from '../../hsm/api/target.js'
 import { mayTryLogin } from '../../hsm/users/listed-users.js'
 import type { AdminCredential, AdminRefusal } from '../context/admin-passwords.js'
 import type { FamilyContext } from '../context/family.js'
-import { readValidState } from '../regions/region.js'
 import { includesCredential } from '../secrets/credentials.js'
 import { asksForPassphrase } from '../settings/settings.js'
 import {
@@ -197,6 +196,6 @@ async function inEachState(
     ({ settings }) => !asksForPassphrase(settings),
   )
   await Promise.all(
-    others.map((other) => catchExpected(readValidState(other, cluster.region).then(update))),
+    others.map((other) => catchExpected(other.states.read(cluster.region).then(update))),
   )
 }

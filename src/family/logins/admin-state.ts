@@ -6,7 +6,6 @@ import type { Credential } from '../../core/model/password.js'
 import type { Secret } from '../../core/text/secret.js'
 import type { AdminCluster, AdminCredential } from '../context/admin-passwords.js'
 import type { FamilyContext } from '../context/family.js'
-import { readState } from '../regions/region.js'
 import { verifiedCredentials } from '../secrets/credentials.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
@@ -45,11 +44,11 @@ export async function readAdminState(
   // `rotate admin` works on this state, and has its lease.
   if (admins === family) return cluster.state
   try {
-    const state = await readState(admins, cluster.region)
+    const state = await admins.states.readEvenIfDamaged(cluster.region)
     await state.requireWritable()
     return state.damage ? null : state
   } catch (error) {
-    if (!(error instanceof LockstepError) || admins.foreignStates.has(cluster.region)) throw error
+    if (!(error instanceof LockstepError) || admins.states.isForeign(cluster.region)) throw error
     if (adminPasswords.wasGiven(cluster.clusterId)) return null
     throw error.withRemedy(
       `To make a change without admin-state, add --admin-password ${cluster.clusterId}=prompt.`,

@@ -97,8 +97,8 @@ export function stepInputs(
   const skip = given.lost.length > 0 ? given : given.withLost(lostRegions(family.settings, regions))
   const status = computeStatus(family, allRegions, skip, facts.seen)
   const [foreignStateError] = [
-    ...family.foreignStates.values(),
-    ...(family.admins?.foreignStates.values() ?? []),
+    ...family.states.foreignErrors(),
+    ...(family.admins?.states.foreignErrors() ?? []),
   ]
   return {
     ...facts,

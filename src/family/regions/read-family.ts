@@ -8,13 +8,7 @@ import type { FamilyContext } from '../context/family.js'
 import { type PublishedSecret, readSecrets } from '../secrets/published-secret.js'
 import { includedRegions } from '../settings/skip.js'
 import type { StoredState } from '../state/stored-state.js'
-import {
-  fetchState,
-  lostRegions,
-  type Region,
-  type RegionsByName,
-  requireOwnState,
-} from './region.js'
+import { lostRegions, type Region, type RegionsByName } from './region.js'
 
 /** How much longer than for the other Regions a command waits for one that is lost. */
 const LOST_GRACE_MS = 3_000
@@ -95,7 +89,7 @@ export async function fetchAllRegions<Answer extends Pick<RegionResponse, 'state
 async function fetchRegion(family: FamilyContext, name: RegionName): Promise<RegionResponse> {
   const [clusters, state, secrets] = await Promise.all([
     catchExpected(family.listClusters(name)),
-    catchExpected(fetchState(family, name)),
+    catchExpected(family.states.readUnchecked(name)),
     catchExpected(readSecrets(family, name)),
   ])
   return { name, clusters, state, secrets }
@@ -119,7 +113,7 @@ export async function regionFrom(
 ): Promise<Region | LockstepError> {
   if (clusters instanceof LockstepError) return clusters
   if (state instanceof LockstepError) return state
-  const foreign = await catchExpected(requireOwnState(family, state))
+  const foreign = await catchExpected(family.states.requireNotForeign(state))
   if (foreign) return foreign
   return secrets instanceof LockstepError ? secrets : { name, clusters, state, secrets }
 }

@@ -1,9 +1,5 @@
-import { accountOf } from '../../aws/arn.js'
-import { findCaller } from '../../aws/aws.js'
 import { describeBackups } from '../../aws/cloudhsm.js'
-import { AwsSecret } from '../../aws/secret.js'
-import { LockstepError, Message, withoutErrors } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
+import { LockstepError, withoutErrors } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Cluster } from '../../core/model/cluster.js'
 import { sameUser } from '../../core/model/hsm-user.js'
@@ -24,7 +20,7 @@ import {
   mergeHistories,
 } from '../state/history.js'
 import { currentOutage } from '../state/outages.js'
-import { NewerFormat, StoredState } from '../state/stored-state.js'
+import type { StoredState } from '../state/stored-state.js'
 
 /**
  * A family's clusters, state and secrets in one Region. A run keeps this object up to date as it
@@ -44,64 +40,6 @@ export interface Region {
 export type RegionsByName = ReadonlyMap<RegionName, Region | LockstepError>
 
 /**
- * Reads a Region's state, and compares it with the clusters that the family has listed, so list them
- * first. Doesn't throw if the state is damaged: check that with `damageError`.
- * @throws {LockstepError} `STATE_UNUSABLE` if the state belongs to other clusters
- */
-export async function readState(family: FamilyContext, region: RegionName): Promise<StoredState> {
-  const state = await fetchState(family, region)
-  await requireOwnState(family, state)
-  return state
-}
-
-/** The first half of `readState`, which needn't wait for the clusters to be listed. */
-export async function fetchState(family: FamilyContext, region: RegionName): Promise<StoredState> {
-  const backend = family.stateOf(region)
-  try {
-    return new StoredState(region, backend, family.clock, await backend.read())
-  } catch (error) {
-    throw error instanceof NewerFormat ? error.withRemedy(remedyForForgery(family, region)) : error
-  }
-}
-
-/**
- * The second half of `readState`, which compares the certificates. It can't notice that families in
- * different files share a state for the same clusters. It also passes if we have seen no
- * certificate, as when `password get` reads a Region that has only backups.
- */
-export async function requireOwnState(family: FamilyContext, state: StoredState): Promise<void> {
-  const own = certificateIn(family, state.region)
-  const stored = state.document.certificate
-  state.certificate = own
-  if (own && stored && own !== stored) await refuseForeignState(family, state.region)
-}
-
-/** A Region that shows no certificate, as when it has only backups, goes by that of its clones. */
-function certificateIn(family: FamilyContext, region: RegionName): string | null {
-  const ids = family.settings.members.map(({ clusterId }) => clusterId)
-  const clones = family
-    .seenClusters()
-    .filter((one) => ids.includes(one.clusterId) && one.certificateFingerprint)
-  return (clones.find((one) => one.region === region) ?? clones[0])?.certificateFingerprint ?? null
-}
-
-/** No flag overrides this, since a repair would put the other clusters' password on these. */
-async function refuseForeignState(family: FamilyContext, region: RegionName): Promise<void> {
-  const { name, state, stateName } = family.settings
-  const account = accountOf(await findCaller(family.aws, family.scopeOf(region))) ?? 'unknown'
-  const message = new Message(
-    `the ${stateName} in ${region} belongs to other clusters`,
-    `${state.value} has passwords for another cluster certificate. The AWS account is ${account}.`,
-  )
-  const remedy = `Check the AWS profile, or give ${name} another "${stateName}", and secrets that no other family uses.`
-  const error = new LockstepError('STATE_UNUSABLE', message, remedy)
-  const isNews = !family.foreignStates.has(region)
-  family.foreignStates.set(region, error)
-  if (!family.usesForeignStates) throw error
-  if (isNews) family.io.report({ type: 'warning', message })
-}
-
-/**
  * Checks that AWS lists the family's clusters in a Region, or else a backup of one. Another account may
  * have secrets of the same names, but it doesn't have those.
  * @throws {LockstepError} `CLUSTER_NOT_FOUND`, or one of the `AWS_` codes
@@ -115,49 +53,6 @@ export async function requireOwnAccount(family: FamilyContext, region: RegionNam
     'CLUSTER_NOT_FOUND',
     `AWS lists no backup of ${name} in ${region}`,
     'Check the AWS account, or copy a backup to that Region.',
-  )
-}
-
-/** Returns the remedy for a format that no release has, which any writer of the secret can put there. */
-function remedyForForgery(family: FamilyContext, region: RegionName): string | Step | null {
-  const { state, stateName } = family.settings
-  if (state.kind !== 'secretsmanager') return null
-  if (stateName === 'admin-state')
-    return `This is the admin-state, ${state.value}. Don't empty it, since it may have the only copy of the admins' passwords. If no release has that format, docs/when-it-stops.md says how to restore it.`
-  const secret = new AwsSecret(family.aws, family.scopeOf(region), state.value)
-  return {
-    instruction:
-      "If no release has that format, the number is forged. Then restore the version from before, as docs/when-it-stops.md shows. Only if no good version is left, empty the state. That erases this Region's history, and loses any password that no other Region or secret has:",
-    command: secret.awsCommand('put-secret-value', { value: '{}' }),
-  }
-}
-
-/** Reads a Region's state, and throws `STATE_UNUSABLE` if it's damaged. */
-export async function readValidState(
-  family: FamilyContext,
-  region: RegionName,
-): Promise<StoredState> {
-  const state = await readState(family, region)
-  const damage = damageError(family, state)
-  if (damage) throw damage
-  return state
-}
-
-/** Returns the error for a damaged state, and null for a valid one. */
-export function damageError(
-  family: FamilyContext,
-  { region, damage }: StoredState,
-): LockstepError | null {
-  if (damage === null) return null
-
-  return new LockstepError(
-    'STATE_UNUSABLE',
-    new Message(`the ${family.settings.stateName} in ${region} is damaged`, damage),
-    {
-      instruction:
-        "If you have failed over, restore its previous version, since it may be the only one that knows of that. Otherwise rebuild it from the other Regions' states:",
-      command: family.command(family.settings.repairedBy, { 'take-over': true }),
-    },
   )
 }
 

@@ -31,7 +31,6 @@ import type { Condition, ObservationsByRegion } from './condition.js'
 import { conditionOf } from './condition.js'
 import { attributionOf, type HistoryEntry, historyEntries } from './history-entries.js'
 import {
-  damageError,
   historyOf,
   nameOfDesired,
   outageOf,
@@ -264,7 +263,7 @@ export function regionStatus(
 ): RecordedStatus {
   const { settings, clock } = family
   const { document } = region.state
-  if (region.state.damage) return unreadRegion(region.name, damageError(family, region.state))
+  if (region.state.damage) return unreadRegion(region.name, family.states.damageError(region.state))
   return {
     region: region.name,
     state: regionState(settings, region, history),

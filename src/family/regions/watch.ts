@@ -6,7 +6,6 @@ import { rerunStep } from '../../core/io/io.js'
 import type { FamilyContext } from '../context/family.js'
 import { liveLease } from '../state/lease.js'
 import type { StoredState } from '../state/stored-state.js'
-import { readValidState } from './region.js'
 
 /** How often the states are read. It must be well below the default of `wait-for-logout`. */
 const WATCH_MS = 2_000
@@ -23,7 +22,7 @@ export function watchForChange(
   states: readonly StoredState[],
 ): () => Promise<void> {
   async function look({ region, document }: StoredState): Promise<void> {
-    const latest = (await readValidState(family, region)).document
+    const latest = (await family.states.read(region)).document
     if (liveLease(latest, family.clock.now()) || (latest.changing && !document.changing))
       throw new LockstepError(
         'IN_USE',

@@ -8,7 +8,7 @@ import {
   throwIfInterrupted,
 } from '../../core/errors/errors.js'
 import { formatDuration } from '../../core/text/format.js'
-import { HookFailure } from '../../family/context/family.js'
+import { HookFailure } from '../../family/context/hooks.js'
 import { isStopped } from '../../family/regions/condition.js'
 import {
   appIdentitiesOf,
@@ -187,7 +187,7 @@ async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promi
     // Signing in for the hook may need AWS.
     await retries.withBackoff(region, async (isRepeated) => {
       if (isRepeated) await leases.confirm([region])
-      await inPhase(stage, { phase: name, region }, () => family.runHook(name, scope))
+      await inPhase(stage, { phase: name, region }, () => family.hooks.run(name, scope))
     })
   } catch (error) {
     // If a signal has ended the hook, the caller must learn of that signal.

@@ -22,7 +22,6 @@ import { requireAdminAllowed } from '../../family/logins/admin-login.js'
 import { adminScopeOf } from '../../family/logins/admin-scope.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import {
-  damageError,
   publishedCredentials,
   type Region,
   type RegionsByName,
@@ -217,7 +216,7 @@ function unexamined({ family, request, sessions }: PlanInput, region: Region): L
 async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
   const { family, kind, request } = draft
   const { settings } = family
-  const damage = damageError(family, region.state)
+  const damage = family.states.damageError(region.state)
   if (damage && !(request.takeOver && kind.replacesDamagedState)) throw damage
   if (!request.takeOver) requireNotInUse(draft, region)
 
@@ -309,7 +308,7 @@ async function requireFamilyReady(plan: Plan): Promise<void> {
       'CLUSTER_UNUSABLE',
       'only cold Regions are left, so no login could verify a password',
     )
-  await family.requireValidHooks()
+  await family.hooks.requireValidSyntax()
   requireNoPromptInHook(family.settings)
   kind.requireReady(plan, plan.placeholders)
   if (kind.hasApplications) requireUsersExist(plan)

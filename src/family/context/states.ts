@@ -1,0 +1,213 @@
+import { join } from 'node:path'
+import { accountOf } from '../../aws/arn.js'
+import { type Aws, type AwsScope, findCaller } from '../../aws/aws.js'
+import { AwsSecret } from '../../aws/secret.js'
+import { getOrCreate } from '../../core/collections.js'
+import type { FamilyCommandName, FlagsOf, LockstepCommand } from '../../core/errors/command.js'
+import { hasCode, LockstepError, Message } from '../../core/errors/errors.js'
+import type { Step } from '../../core/errors/step.js'
+import type { RegionName } from '../../core/ids.js'
+import type { Clock } from '../../core/io/clock.js'
+import type { Io } from '../../core/io/io.js'
+import type { Cluster } from '../../core/model/cluster.js'
+import type { Secret } from '../../core/text/secret.js'
+import { type ReadOptions, readSource } from '../settings/password-source.js'
+import type { FamilySettings } from '../settings/settings.js'
+import type { StateBackend } from '../state/backend.js'
+import { FileBackend } from '../state/file-backend.js'
+import { FileKey, requireNewStateKey } from '../state/file-key.js'
+import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
+import { NewerFormat, StoredState } from '../state/stored-state.js'
+
+/** The parts of a `FamilyContext` that its states need. */
+interface StateDependencies {
+  readonly settings: FamilySettings
+  readonly io: Io
+  readonly aws: Aws
+  readonly clock: Clock
+  scopeOf(region: RegionName): AwsScope
+  secretNamed(name: string, scope: AwsScope): AwsSecret
+  seenClusters(): readonly Cluster[]
+  command<Name extends FamilyCommandName>(name: Name, flags?: FlagsOf<Name>): LockstepCommand<Name>
+}
+
+/**
+ * Reads and checks a family's states, of which each Region has one. A state is *damaged* if it
+ * isn't a valid document, and *foreign* if it has the passwords of other clusters.
+ */
+export class FamilyStates {
+  readonly #backends = new Map<RegionName, StateBackend>()
+  readonly #fileKeys = new Map<string, FileKey>()
+  readonly #foreignErrors = new Map<RegionName, LockstepError>()
+  #allowsForeign = false
+
+  constructor(
+    private readonly family: StateDependencies,
+    private readonly readers: Pick<ReadOptions, 'io' | 'aws' | 'runShell'>,
+  ) {}
+
+  /**
+   * Reads a Region's state, and makes every check. List the family's clusters first, since the
+   * state is compared with them.
+   * @throws {LockstepError} `STATE_UNUSABLE` if the state is damaged, foreign or in a newer format
+   */
+  async read(region: RegionName): Promise<StoredState> {
+    const state = await this.readEvenIfDamaged(region)
+    const damage = this.damageError(state)
+    if (damage) throw damage
+    return state
+  }
+
+  /** Reads a state as `read` does, but returns a damaged one too. Check it with `damageError`. */
+  async readEvenIfDamaged(region: RegionName): Promise<StoredState> {
+    const state = await this.readUnchecked(region)
+    await this.requireNotForeign(state)
+    return state
+  }
+
+  /**
+   * Reads a Region's state, even if it's damaged or foreign. This needn't wait for the clusters to
+   * be listed. Once they are, check the state with `requireNotForeign` and `damageError`.
+   * @throws {NewerFormat}
+   */
+  async readUnchecked(region: RegionName): Promise<StoredState> {
+    const { family } = this
+    const backend = this.backendOf(region)
+    try {
+      return new StoredState(region, backend, family.clock, await backend.read())
+    } catch (error) {
+      throw error instanceof NewerFormat
+        ? error.withRemedy(remedyForForgery(family, region))
+        : error
+    }
+  }
+
+  /**
+   * Checks that a state has the certificate of the family's clusters. A state without a certificate
+   * gets theirs when it next stores a password.
+   *
+   * This can't notice that families in different files share a state for the same clusters. It also
+   * passes if we have seen no certificate, as when `password get` reads a Region that has only
+   * backups.
+   * @throws {LockstepError} `STATE_UNUSABLE` if the state is foreign, except after `allowForeign`
+   */
+  async requireNotForeign(state: StoredState): Promise<void> {
+    const expected = certificateIn(this.family, state.region)
+    const stored = state.document.certificate
+    state.certificate = expected
+    if (expected && stored && expected !== stored) await this.#refuseForeign(state.region)
+  }
+
+  /** Returns the error for a damaged state, and null for a valid one. */
+  damageError({ region, damage }: StoredState): LockstepError | null {
+    if (damage === null) return null
+
+    const { family } = this
+    return new LockstepError(
+      'STATE_UNUSABLE',
+      new Message(`the ${family.settings.stateName} in ${region} is damaged`, damage),
+      {
+        instruction:
+          "If you have failed over, restore its previous version, since it may be the only one that knows of that. Otherwise rebuild it from the other Regions' states:",
+        command: family.command(family.settings.repairedBy, { 'take-over': true }),
+      },
+    )
+  }
+
+  /** Makes later reads warn of a foreign state instead of throwing. Only a failover does that. */
+  allowForeign(): void {
+    this.#allowsForeign = true
+  }
+
+  /** Tells whether a read has found a Region's state to be foreign. */
+  isForeign(region: RegionName): boolean {
+    return this.#foreignErrors.has(region)
+  }
+
+  /** Returns the error of each Region whose state a read has found to be foreign. */
+  foreignErrors(): LockstepError[] {
+    return [...this.#foreignErrors.values()]
+  }
+
+  /** Returns the back end of a Region's state. Repeated calls return the same object. */
+  backendOf(region: RegionName): StateBackend {
+    const { family } = this
+    const { kind, value } = family.settings.state
+    const scope = family.scopeOf(region)
+    return getOrCreate(this.#backends, region, () =>
+      kind === 'file'
+        ? new FileBackend(region, () => this.#findFileKey(scope))
+        : new SecretsManagerBackend(family.secretNamed(value, scope), family.clock),
+    )
+  }
+
+  /** No flag overrides this, since a repair would put the other clusters' password on these. */
+  async #refuseForeign(region: RegionName): Promise<void> {
+    const { family } = this
+    const { name, state, stateName } = family.settings
+    const account = accountOf(await findCaller(family.aws, family.scopeOf(region))) ?? 'unknown'
+    const message = new Message(
+      `the ${stateName} in ${region} belongs to other clusters`,
+      `${state.value} has passwords for another cluster certificate. The AWS account is ${account}.`,
+    )
+    const remedy = `Check the AWS profile, or give ${name} another "${stateName}", and secrets that no other family uses.`
+    const error = new LockstepError('STATE_UNUSABLE', message, remedy)
+    const isFirstTime = !this.#foreignErrors.has(region)
+    this.#foreignErrors.set(region, error)
+    if (!this.#allowsForeign) throw error
+    if (isFirstTime) family.io.report({ type: 'warning', message })
+  }
+
+  async #findFileKey(scope: AwsScope): Promise<FileKey> {
+    const { state, stateKey } = this.family.settings
+    // A rehearsal in the simulator may use the real lockstep.yaml. Its state goes into a subfolder,
+    // apart from the real state.
+    const subfolder = (await this.family.aws.isSimulated(scope)) ? 'simulated' : ''
+    const path = join(state.value, subfolder, 'key.age')
+    // All Regions share one key, so a person is asked only once. A key in Secrets Manager is the
+    // exception: each Region reads its own secret, so that it doesn't depend on another Region.
+    const sharedBy = stateKey.kind === 'secretsmanager' ? scope.region : path
+    const read = (isNew: boolean) => this.#readStateKey(scope, isNew)
+    const askAgain = stateKey.kind === 'prompt' ? this.family.io : undefined
+    return getOrCreate(this.#fileKeys, sharedBy, () => new FileKey(path, read, askAgain))
+  }
+
+  #readStateKey(scope: AwsScope, isNew: boolean): Promise<Secret> {
+    const { name, stateKey, stateName: key } = this.family.settings
+    const label = isNew
+      ? `a new passphrase to encrypt the ${key} of ${name} (keep it safe)`
+      : `the passphrase for the ${key} of ${name}`
+    const rules = isNew ? { isNew, validate: requireNewStateKey } : {}
+    return readSource(stateKey, { ...this.readers, ...rules, label, scope }).catch((error) => {
+      if (!hasCode(error, 'USAGE')) throw error
+      throw new LockstepError(
+        'USAGE',
+        `can't ask for the ${key}'s passphrase without a terminal`,
+        'In lockstep.yaml, set state-key to env:NAME, file:PATH or command:CMD.',
+      )
+    })
+  }
+}
+
+/** A Region that shows no certificate, as when it has only backups, goes by that of its clones. */
+function certificateIn(family: StateDependencies, region: RegionName): string | null {
+  const ids = family.settings.members.map(({ clusterId }) => clusterId)
+  const clones = family
+    .seenClusters()
+    .filter((one) => ids.includes(one.clusterId) && one.certificateFingerprint)
+  return (clones.find((one) => one.region === region) ?? clones[0])?.certificateFingerprint ?? null
+}
+
+/** Returns the remedy for a format that no release has, which any writer of the secret can put there. */
+function remedyForForgery(family: StateDependencies, region: RegionName): string | Step | null {
+  const { state, stateName } = family.settings
+  if (state.kind !== 'secretsmanager') return null
+  if (stateName === 'admin-state')
+    return `This is the admin-state, ${state.value}. Don't empty it, since it may have the only copy of the admins' passwords. If no release has that format, docs/when-it-stops.md says how to restore it.`
+  const secret = new AwsSecret(family.aws, family.scopeOf(region), state.value)
+  return {
+    instruction:
+      "If no release has that format, the number is forged. Then restore the version from before, as docs/when-it-stops.md shows. Only if no good version is left, empty the state. That erases this Region's history, and loses any password that no other Region or secret has:",
+    command: secret.awsCommand('put-secret-value', { value: '{}' }),
+  }
+}
