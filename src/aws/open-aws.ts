@@ -44,6 +44,10 @@ class SdkAws implements Aws {
     this.#signIn = new SignIn(io, this.#connections, this)
   }
 
+  markTimedOut(region: RegionName): void {
+    this.timedOutRegions.add(region)
+  }
+
   uninterrupted<T>(work: () => Promise<T>): Promise<T> {
     return this.io.interruptGuard.during(work)
   }

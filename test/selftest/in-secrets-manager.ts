@@ -166,7 +166,7 @@ async function takeLease(state: StoredState, holder: string): Promise<string> {
   await state.update((draft) => {
     draft.lease = { holder: new UntrustedText(holder), until: NOW }
   })
-  state.holder = holder
+  state.markLeaseTaken(holder)
   return holder
 }
 

@@ -84,8 +84,10 @@ export class Cloud {
 
   /** Returns the AWS clients through which a run calls this cloud. */
   open(process: Process): Aws {
+    const timedOutRegions = new Set<RegionName>()
     return {
-      timedOutRegions: new Set(),
+      timedOutRegions,
+      markTimedOut: (region) => timedOutRegions.add(region),
       cloudHsm: async ({ region }) => this.#client(CloudHSMV2Client.prototype, process, region),
       secretsManager: async ({ region }) =>
         this.#client(SecretsManagerClient.prototype, process, region),

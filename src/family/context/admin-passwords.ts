@@ -57,7 +57,7 @@ export class AdminPasswords {
     private readonly clusters: readonly AdminCluster[],
     private readonly flags: readonly AdminPasswordFlag[],
     private readonly readers: Pick<ReadOptions, 'io' | 'aws' | 'runShell' | 'init' | 'mayBeEmpty'>,
-    readonly memory = new AdminLoginCache(),
+    private readonly cache = new AdminLoginCache(),
   ) {}
 
   /** Tells whether the password of a cluster's admin comes from a prompt. */
@@ -75,9 +75,26 @@ export class AdminPasswords {
 
   /** Returns the logins of an admin that a cluster has refused during this command. */
   refusalsOn(clusterId: ClusterId, admin: HsmUserRef): AdminRefusal[] {
-    return this.memory.refused.filter(
+    return this.cache.refused.filter(
       ({ target, user }) => target.clusterId === clusterId && sameUser(user, admin),
     )
+  }
+
+  /** Returns the targets that have accepted an admin's password during this command. */
+  targetsAccepting({ user, password }: Credential): Target[] {
+    return this.cache.accepted
+      .filter((login) => sameUser(login.user, user) && login.password.equals(password))
+      .map(({ target }) => target)
+  }
+
+  /** Remembers, for the rest of the command, that a target has accepted an admin's password. */
+  rememberAcceptance(credential: Credential, target: Target): void {
+    this.cache.accepted.push({ ...credential, target })
+  }
+
+  /** Remembers, for the rest of the command, that a target has refused an admin's password. */
+  rememberRefusal(refusal: AdminRefusal): void {
+    this.cache.refused.push(refusal)
   }
 
   /** Reads the password of a cluster's admin. It throws as `readPassword` does. */
@@ -96,14 +113,14 @@ export class AdminPasswords {
     this.#keys.add(key)
     // `init` knows nothing of a secret that only `--admin-password` names.
     const init = source === cluster.adminPassword ? this.readers.init : undefined
-    return getOrCreate(this.memory.reads, key, () =>
+    return getOrCreate(this.cache.reads, key, () =>
       readPassword(source, { label, user: cluster.admin, ...this.readers, init, scope: cluster }),
     )
   }
 
   /** Forgets the passwords that were read, so that a person can type one again after a typo. */
   forget(): void {
-    for (const key of this.#keys) this.memory.reads.delete(key)
+    for (const key of this.#keys) this.cache.reads.delete(key)
   }
 
   #sourceOf(cluster: AdminCluster): PasswordSource {

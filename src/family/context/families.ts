@@ -44,10 +44,10 @@ export class Families {
    */
   static async open(
     names: readonly string[],
-    open: (name: string, shared: { adminMemory: AdminLoginCache }) => Promise<FamilyContext>,
+    open: (name: string, shared: { adminLoginCache: AdminLoginCache }) => Promise<FamilyContext>,
     skip = Skip.NOTHING,
   ): Promise<Families> {
-    const shared = { adminMemory: new AdminLoginCache() }
+    const shared = { adminLoginCache: new AdminLoginCache() }
     const opened: FamilyContext[] = []
     const invalid: FamilyOutcome<never>[] = []
     for (const family of names) {

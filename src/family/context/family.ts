@@ -69,7 +69,7 @@ export interface OpenOptions extends Partial<GlobalFlags> {
   readonly adminPasswords?: readonly AdminPasswordFlag[] | undefined
   readonly transcript?: Transcript | undefined
   /** Shared by all families of one command. */
-  readonly adminMemory?: AdminLoginCache
+  readonly adminLoginCache?: AdminLoginCache
   readonly services?: Partial<Services> | undefined
 }
 
@@ -92,7 +92,7 @@ export function openFamily(
     )
   }
   return new FamilyContext(withSignIn(settings, options), withInterruptGuard(io), {
-    adminMemory: new AdminLoginCache(),
+    adminLoginCache: new AdminLoginCache(),
     ...options,
   })
 }
@@ -118,16 +118,16 @@ export class FamilyContext {
   constructor(
     readonly settings: FamilySettings,
     readonly io: GuardedIo,
-    private readonly options: OpenOptions & { adminMemory: AdminLoginCache },
+    private readonly options: OpenOptions & { adminLoginCache: AdminLoginCache },
     /** The clusters that AWS last listed, by `scopeKey`, including those outside the family. */
     private readonly listings = new Map<string, readonly Cluster[]>(),
   ) {
     this.aws = options.services?.aws ?? openAws(io)
     this.clock = options.services?.clock ?? systemClock
     const { name, members } = settings
-    const { adminPasswords: flags = [], adminMemory } = options
+    const { adminPasswords: flags = [], adminLoginCache } = options
     const readers = { ...this.#readers, init: this.command('init') }
-    this.adminPasswords = new AdminPasswords(name, members, flags, readers, adminMemory)
+    this.adminPasswords = new AdminPasswords(name, members, flags, readers, adminLoginCache)
     this.states = new FamilyStates(this, this.#readers)
     this.hooks = new FamilyHooks(this)
     this.#signatures = new SignatureCollector(

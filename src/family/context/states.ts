@@ -94,7 +94,7 @@ export class FamilyStates {
   async requireNotForeign(state: StoredState): Promise<void> {
     const expected = certificateIn(this.family, state.region)
     const stored = state.document.certificate
-    state.certificate = expected
+    state.setCertificate(expected)
     if (expected && stored && expected !== stored) await this.#refuseForeign(state.region)
   }
 

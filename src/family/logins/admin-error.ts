@@ -11,7 +11,6 @@ import { formatTarget, type Target } from '../../hsm/api/target.js'
 import { isLocked, lockedAdminError } from '../../hsm/users/listed-users.js'
 import type { AdminRefusal } from '../context/admin-passwords.js'
 import { stepForOutdatedAdmin, stepForRefusedAdmin } from '../next-step/user-steps.js'
-import { includesCredential } from '../secrets/credentials.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 import { describeFailedLogins, quoteFailures } from './login.js'
@@ -39,19 +38,19 @@ export async function refusedAdminError(
   }
 
   // If another target has accepted the password, asking again would only cost another failed login.
-  const accepted = adminPasswords.memory.accepted.find(
-    (one) => one.target.id !== refusal.target.id && includesCredential([one], refusal),
-  )
+  const acceptingTarget = adminPasswords
+    .targetsAccepting(refusal)
+    .find(({ id }) => id !== refusal.target.id)
   const message = describeRefusal(refusal)
   if (!adminState && (await isLockedNow(session, refusal)))
     return lockedAdminError(refusal.target, refusal.user)
-  if (refusal.isTyped && !accepted) {
+  if (refusal.isTyped && !acceptingTarget) {
     const again = rerunStep(io, 'Type it again')
     return new MistypedPasswordError('ADMIN_REFUSED', message, WRONG_PASSWORD).withRemedy(again)
   }
   if (adminState) return noAdminError(scope, cluster, refusals)
-  if (!accepted) return storedPasswordError(scope, cluster, message)
-  const noTypo = `${formatTarget(accepted.target)} has accepted the same password, so it's no typo.`
+  if (!acceptingTarget) return storedPasswordError(scope, cluster, message)
+  const noTypo = `${formatTarget(acceptingTarget)} has accepted the same password, so it's no typo.`
   const step = await outdatedAdminStep(scope, session, cluster.targets, refusal)
   return new LockstepError('ADMIN_REFUSED', message.withDetails(noTypo), step)
 }

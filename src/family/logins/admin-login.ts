@@ -116,7 +116,7 @@ function mayTryStored({ adminPasswords, retry }: AdminScope, cluster: AdminLogin
  * @returns null if all accepted
  */
 async function logInOnEach(
-  { io, adminPasswords: { memory } }: AdminScope,
+  { io, adminPasswords }: AdminScope,
   session: HsmSession,
   targets: readonly Target[],
   credential: AdminCredential,
@@ -125,10 +125,10 @@ async function logInOnEach(
     const failure = await logIn(io, session, target, credential)
     if (failure) {
       const refusal = { ...credential, ...failure }
-      memory.refused.push(refusal)
+      adminPasswords.rememberRefusal(refusal)
       return refusal
     }
-    memory.accepted.push({ ...credential, target })
+    adminPasswords.rememberAcceptance(credential, target)
   }
   return null
 }

@@ -1,8 +1,8 @@
 // The advice after a failover. The Regions that work have the traffic now, so it names another
 // change only if a failover can't help.
 
-import { verifiedCredentials } from '../secrets/credentials.js'
 import { regionsWhere } from '../regions/status.js'
+import { verifiedCredentials } from '../secrets/credentials.js'
 import { type Advice, type FailoverAction, remedyThen } from './advice.js'
 import {
   adviceForDrift,

@@ -82,7 +82,7 @@ export async function fetchAllRegions<Answer extends Pick<RegionResponse, 'state
     const next = Promise.race(open.map(({ done }) => done)).finally(() => answered.abort())
     if (open.some(({ name }) => !lost.includes(name))) await next
     else await Promise.race([next, clock.wait(LOST_GRACE_MS, answered.signal)])
-    if (!answered.signal.aborted) for (const { name } of open) aws.timedOutRegions.add(name)
+    if (!answered.signal.aborted) for (const { name } of open) aws.markTimedOut(name)
   }
 }
 

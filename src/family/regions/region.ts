@@ -28,6 +28,7 @@ import type { StoredState } from '../state/stored-state.js'
  */
 export interface Region {
   readonly name: RegionName
+  /** What AWS last listed. Only `relistClusters` replaces it. */
   clusters: readonly Cluster[]
   readonly state: StoredState
   readonly secrets: readonly PublishedSecret[]
@@ -54,6 +55,11 @@ export async function requireOwnAccount(family: FamilyContext, region: RegionNam
     `AWS lists no backup of ${name} in ${region}`,
     'Check the AWS account, or copy a backup to that Region.',
   )
+}
+
+/** Asks AWS for a Region's clusters again, and updates `region.clusters`. */
+export async function relistClusters(family: FamilyContext, region: Region): Promise<void> {
+  region.clusters = await family.listClusters(region.name)
 }
 
 /** Returns the Regions that could be read. */

@@ -26,9 +26,9 @@ export class StoredState {
   /** A sentence that says why the document isn't valid, or null if it is. */
   damage: string | null
   /** The name under which this run has taken the lease, or null if it hasn't. */
-  holder: string | null = null
+  #leaseHolder: string | null = null
   /** The certificate of the family's clusters, which is stored with the first password. */
-  certificate: string | null = null
+  #certificate: string | null = null
   readonly #inTurn = pLimit(1)
 
   /** @throws {NewerFormat} */
@@ -41,6 +41,16 @@ export class StoredState {
     const parsed = this.#parse(version)
     this.document = 'state' in parsed ? parsed.state : emptyState()
     this.damage = 'damage' in parsed ? parsed.damage : null
+  }
+
+  /** Notes that this run has taken the lease under this name, which `update` then looks for. */
+  markLeaseTaken(holder: string): void {
+    this.#leaseHolder = holder
+  }
+
+  /** Sets the certificate that later writes store, if the state has a password but no certificate. */
+  setCertificate(fingerprint: string | null): void {
+    this.#certificate = fingerprint
   }
 
   /**
@@ -61,7 +71,7 @@ export class StoredState {
    * `update`.
    */
   updateWithoutLease(change: (draft: RegionState) => void): Promise<void> {
-    if (this.holder !== null) return this.update(change)
+    if (this.#leaseHolder !== null) return this.update(change)
     return this.#write(change, (successor) => {
       const parsed = this.#parse(successor)
       if ('state' in parsed) return parsed.state
@@ -98,7 +108,7 @@ export class StoredState {
         const draft = copyState(this.document)
         change(draft)
         draft.revision += 1
-        if (draft.generations.length > 0) draft.certificate ??= this.certificate
+        if (draft.generations.length > 0) draft.certificate ??= this.#certificate
         const text = formatState(draft)
         const successor = await this.backend.write(this.version, text)
         const isWritten = successor.text?.equals(text)
@@ -126,8 +136,9 @@ export class StoredState {
 
   #requireOwnLease({ text }: Version): RegionState {
     const parsed = parseState(text, this.clock.now())
-    if ('state' in parsed && parsed.state.lease?.holder.raw === this.holder) return parsed.state
-    if (this.holder === null) {
+    if ('state' in parsed && parsed.state.lease?.holder.raw === this.#leaseHolder)
+      return parsed.state
+    if (this.#leaseHolder === null) {
       throw new LockstepError(
         'IN_USE',
         `another run has just written the state in ${this.region}`,

@@ -194,7 +194,7 @@ class Lease {
       draft.attempts = attempt
       this.#extend(draft)
     })
-    this.state.holder = this.holder
+    this.state.markLeaseTaken(this.holder)
     this.#knownOutage = openOutage(this.state.document)
     this.#renewals = this.#keepRenewing()
   }

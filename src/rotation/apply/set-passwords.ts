@@ -1,5 +1,6 @@
 import { catchExpected, LockstepError, settleAll } from '../../core/errors/errors.js'
 import { requireDistinctAddresses } from '../../core/model/cluster.js'
+import { relistClusters } from '../../family/regions/region.js'
 import {
   type ActiveClusterWithState,
   activeClustersWithState,
@@ -90,8 +91,7 @@ export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWit
       const { region } = goal
       // An undo doesn't need this list, so it's soon the faster way to start applications that worked.
       const limitMs = goals.every((one) => canGoBack(stage, one)) ? TRY_BRIEFLY_MS : KEEP_TRYING_MS
-      const list = () => family.listClusters(region.name)
-      region.clusters = await retries.withBackoff(region.name, list, { limitMs })
+      await retries.withBackoff(region.name, () => relistClusters(family, region), { limitMs })
       goal.clusters = changeableClusters(
         family.settings,
         region,
