@@ -8,7 +8,10 @@ import type { RegionHealth } from './region-health.js'
 /** The newest backup that a cluster could start from. */
 export interface RestorePoint {
   readonly scope: AwsScope
-  /** Undefined in a Region that has only copied backups, and no cluster. */
+  /**
+   * The cluster that would start. Undefined in a Region that has only copied backups, and no
+   * cluster.
+   */
   readonly cluster: Cluster | undefined
   readonly backup: Backup
 }
@@ -16,7 +19,7 @@ export interface RestorePoint {
 /**
  * The age at which a backup counts as old: 90 days, since the runbook asks for quarterly checks.
  */
-const OLD_MS = 90 * 24 * 60 * 60 * 1000
+const OLD_BACKUP_AGE_MS = 90 * 24 * 60 * 60 * 1000
 
 /**
  * Finds the newest backup of each cluster in a Region. If the cluster is cold (has no HSMs), or the
@@ -40,13 +43,13 @@ async function findRestorePoint(
   const isCold = !cluster?.hsms.length
   const scope =
     members.find(({ clusterId }) => clusterId === cluster?.clusterId) ?? family.scopeOf(name)
-  const listed = await findings.tryOrAdd(
+  const backups = await findings.tryOrAdd(
     () => describeBackups(family.aws, scope),
     isCold ? 'unknown' : 'note',
   )
-  if (listed === null) return null
+  if (backups === null) return null
 
-  const backup = newestBackup(listed, cluster ? [cluster] : members)
+  const backup = newestBackup(backups, cluster ? [cluster] : members)
   const where = cluster ? formatCluster(cluster) : name
   if (isCold && backup === undefined) {
     findings.add(
@@ -56,7 +59,11 @@ async function findRestorePoint(
       "If the backup was deleted less than seven days ago, AWS's restore-backup brings it back. Otherwise use copy-backup-to-region, and create a new cluster from the copy.",
     )
   }
-  if (isCold && backup?.createdAt && family.clock.now() - Date.parse(backup.createdAt) > OLD_MS) {
+  if (
+    isCold &&
+    backup?.createdAt &&
+    family.clock.now() - Date.parse(backup.createdAt) > OLD_BACKUP_AGE_MS
+  ) {
     findings.note(
       'OLD_BACKUP',
       `${where} would lack the keys that were made since ${formatDay(backup.createdAt)}`,
@@ -72,10 +79,10 @@ async function findRestorePoint(
  * Source: AWS CloudHSM User Guide, `manage-backups`.
  */
 function newestBackup(
-  listed: readonly Backup[],
+  backups: readonly Backup[],
   owners: readonly Partial<Pick<Cluster, 'clusterId' | 'sourceBackupId'>>[],
 ): Backup | undefined {
-  return listed
+  return backups
     .filter(({ state }) => state === 'READY')
     .filter(({ clusterId, backupId }) =>
       owners.some((owner) => owner.clusterId === clusterId || owner.sourceBackupId === backupId),

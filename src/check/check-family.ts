@@ -68,16 +68,16 @@ export interface FamilyCheck {
   readonly family: string
   readonly state: Readiness
   /**
-   * Whether a person must act. A family that isn't ready needs nobody while its only findings are
-   * that it's failed over, or that a change is running or waiting between two stages. Findings about
-   * keys count only if they keep a Region from working, since every new key would otherwise hide all
-   * later trouble.
+   * Whether a person must act. It's false for a family that isn't ready only because it's failed
+   * over, or because a change is running or waiting between two stages. Findings about keys count
+   * only if they keep a Region from working. Otherwise every new key would raise an alert, which
+   * would hide all later trouble.
    */
   readonly needsAttention: boolean
-  /** Null unless the family is failed over. The lost Regions aren't checked. */
+  /** The open outage, or null unless the family is failed over. The lost Regions aren't checked. */
   readonly outage: OutageStatus | null
   readonly regions: readonly RegionCheck[]
-  /** Sorted by severity, worst first. */
+  /** All findings, sorted by severity, worst first. */
   readonly findings: readonly Finding[]
   /** The one next step, or null if there is nothing to do. */
   readonly next: Step | null
@@ -93,10 +93,14 @@ export interface FamilyCheck {
   /** What the check didn't cover, as phrases for the report, such as `keys`. */
   readonly notChecked: readonly string[]
   readonly simulated: boolean
-  /** The HSMs of the Regions that work or, with CloudHSM CLI, their clusters. Each has accepted a login. */
+  /**
+   * The targets of the Regions that work, each of which has accepted a login. They are HSMs with
+   * CMU, and clusters with CloudHSM CLI.
+   */
   readonly accepted: readonly TargetId[]
-  /** The ARN of who made the check, and the accounts. Empty without `identifiesCaller`. */
+  /** The ARNs of the caller who made the check. Empty without `identifiesCaller`. */
   readonly by: readonly string[]
+  /** The AWS accounts in which the check ran. Empty without `identifiesCaller`. */
   readonly accounts: readonly string[]
 }
 
@@ -121,7 +125,10 @@ export interface RegionCheck {
   readonly clusters: readonly ClusterId[]
   /** How many HSMs AWS lists. A cold Region has 0. */
   readonly hsms: number | null
-  /** How many keys the users have, summed over clusters. A pair is two. Null if none were listed. */
+  /**
+   * How many keys the users have, summed over clusters. A key pair counts as two. Null if none were
+   * listed.
+   */
   readonly keys: number | null
   /**
    * When the newest backup of the Region's first cluster was made. In a Region without a cluster,
@@ -144,8 +151,10 @@ export async function checkFamilies(
   }
 
   if (families.names.length === 1) return [await families.single(check)]
-  const ends = await (options.adminLogin ? families.changeEach(check) : families.readEach(check))
-  return ends.map(({ family, result }) => {
+  const outcomes = await (options.adminLogin
+    ? families.changeEach(check)
+    : families.readEach(check))
+  return outcomes.map(({ family, result }) => {
     if (hasCode(result, 'INTERRUPTED')) throw result
     return result instanceof LockstepError ? uncheckedFamily(family, result) : result
   })
@@ -162,12 +171,15 @@ export async function checkFamily(
 ): Promise<FamilyCheck> {
   const results = await runChecks(family, options)
   const { settings } = family
-  const { checked, shared, status } = results
+  const { checked, familyFindings, status } = results
   const scopes = checked
     .filter(({ clusters }) => options.identifiesCaller && clusters !== null)
     .map(({ name }) => family.scopeOf(name))
   const callers = await findCallers(family.aws, scopes)
-  const findings = worstFirst([...checked.flatMap((health) => health.findings.all), ...shared.all])
+  const findings = worstFirst([
+    ...checked.flatMap((health) => health.findings.all),
+    ...familyFindings.all,
+  ])
   const next = stepAfterCheck(family, results, findings)
   const listings = checked.flatMap(({ keys }) => keys)
   const lacksCheckValue = listings.some(({ keys }) => keys.some((key) => key.checkValue === null))
@@ -177,7 +189,10 @@ export async function checkFamily(
     needsAttention:
       checked.some(({ lacksKeys }) => lacksKeys) ||
       findings.some(
-        (one) => one.severity !== 'note' && !isAboutKeys(one) && !isExpected(one, status),
+        (finding) =>
+          finding.severity !== 'note' &&
+          !isAboutKeys(finding) &&
+          !isExpectedFinding(finding, status),
       ),
     outage: status.outage,
     regions: settings.regions.map((name) => summarizeCheckedRegion(name, results)),
@@ -208,30 +223,30 @@ export async function checkFamily(
 interface CheckResults extends FamilyReading {
   readonly checked: readonly RegionHealth[]
   /** The findings that concern no single Region. */
-  readonly shared: Pick<Findings, 'all' | 'needs'>
+  readonly familyFindings: Pick<Findings, 'all' | 'needs'>
   readonly status: Status
   readonly restorePoints: readonly RestorePoint[]
 }
 
-/** Runs every check. A new one belongs here, unless a failover should make it too. */
+/** Runs every check. Add a new one here, or to `checkRegion` if a failover should make it too. */
 async function runChecks(
   family: FamilyContext,
   options: RegionCheckOptions,
 ): Promise<CheckResults> {
   const { io } = family
   throwIfInterrupted(io.signal)
-  const shared = new Findings(null)
+  const familyFindings = new Findings(null)
 
-  const { answers: all, skip } = await fetchAllRegions(
+  const { answers: allAnswers, skip } = await fetchAllRegions(
     family,
     options.skip ?? Skip.NOTHING,
-    askFirst,
+    fetchClustersAndState,
   )
-  const answers = all.filter(({ name }) => !skip.lost.includes(name))
+  const answers = allAnswers.filter(({ name }) => !skip.lost.includes(name))
   throwIfInterrupted(io.signal)
   const clusters = withoutErrors(answers.map((answer) => answer.clusters)).flat()
-  await shared.tryOrAdd(() => requireClones(clusters))
-  await shared.tryOrAdd(() => requireDistinctAddresses(clusters))
+  await familyFindings.tryOrAdd(() => requireClones(clusters))
+  await familyFindings.tryOrAdd(() => requireDistinctAddresses(clusters))
   const checked = await settleAll(
     answers.map(({ name, clusters: listed }) =>
       checkRegion(family, name, { ...options, skip, listed, peers: clusters }),
@@ -242,34 +257,39 @@ async function runChecks(
   const regions = readableRegionsByName(checked)
   const allRegions = new Map<RegionName, Region | LockstepError>(regions)
   // The next step depends on what a lost Region has, if that answers again.
-  for (const one of all.filter((answer) => !answers.includes(answer))) {
-    const secrets = await catchExpected(readSecrets(family, one.name))
-    allRegions.set(one.name, await regionFrom(family, { ...one, secrets }))
+  for (const lostRegion of allAnswers.filter((answer) => !answers.includes(answer))) {
+    const secrets = await catchExpected(readSecrets(family, lostRegion.name))
+    allRegions.set(lostRegion.name, await regionFrom(family, { ...lostRegion, secrets }))
   }
   const status = computeStatus(family, allRegions, skip)
-  const answering = checked.filter((health) => health.clusters !== null).map(({ name }) => name)
+  const reachableRegions = checked
+    .filter((health) => health.clusters !== null)
+    .map(({ name }) => name)
   const [restorePoints] = await Promise.all([
     settleAll(checked.map(checkBackups)),
     settleAll(checked.map((health) => checkSecrets(health, [...regions.values()]))),
-    shared.tryOrAdd(() => searchClones(family, answering, shared)),
+    familyFindings.tryOrAdd(() => checkUnlistedClones(family, reachableRegions, familyFindings)),
   ])
   throwIfInterrupted(io.signal)
   checkKeys(family, checked)
-  checkState(family, status, shared)
-  compareOtherUsers(family, checked, shared)
-  checkCoverage(family, checked, skip, shared)
+  checkStatus(family, status, familyFindings)
+  compareOtherUsers(family, checked, familyFindings)
+  checkCoverage(family, checked, skip, familyFindings)
   return {
     allRegions,
     skip,
     checked,
-    shared,
+    familyFindings,
     status,
     restorePoints: restorePoints.flat(),
   }
 }
 
-/** This state only tells which Regions are lost. `checkRegion` reads it again just before it logs in. */
-async function askFirst(family: FamilyContext, name: RegionName) {
+/**
+ * Fetches a Region's clusters and state, or the error of each. This state is only used to find the
+ * lost Regions. `checkRegion` reads it again just before it logs in.
+ */
+async function fetchClustersAndState(family: FamilyContext, name: RegionName) {
   const [clusters, state] = await Promise.all([
     catchExpected(family.listClusters(name)),
     catchExpected(family.states.readUnchecked(name)),
@@ -277,29 +297,32 @@ async function askFirst(family: FamilyContext, name: RegionName) {
   return { name, clusters, state }
 }
 
-/** Tells whether a finding is only about a failover, or a run that is at work or has yet to come. */
-function isExpected({ code, region }: Finding, { regions }: Status): boolean {
+/**
+ * Tells whether a finding says only that the family is failed over, or that a change is running or
+ * hasn't reached a Region yet.
+ */
+function isExpectedFinding({ code, region }: Finding, { regions }: Status): boolean {
   if (code === 'IN_USE' || code === 'FAILED_OVER') return true
-  const status = regions.find((one) => one.region === region)
+  const status = regions.find((candidate) => candidate.region === region)
   return code === 'UNFINISHED_CHANGE' && (status?.state === 'pending' || Boolean(status?.inUse))
 }
 
 function stepAfterCheck(
   family: FamilyContext,
-  { allRegions, skip, checked, shared }: CheckResults,
+  { allRegions, skip, checked, familyFindings }: CheckResults,
   findings: readonly Finding[],
 ): Step | null {
   const uncured = uncuredByChange(findings)
   const [first, blocker] = [uncured[0], uncured.find(blocksChanges)]
-  const again = {
+  const checkAgainStep = {
     instruction: 'When you have fixed that, check again:',
     command: rerunCommand(family.io) ?? family.command('check', { skip: skip.names }),
   }
   return nextStep(family, allRegions, skip, {
     seen: observationsOfChecks(checked),
-    needs: [...checked.flatMap((health) => health.findings.needs), ...shared.needs],
-    urgentRemedy: blocker ? followedBy(blocker.remedy, again) : null,
-    otherRemedy: first ? followedBy(first.remedy, again) : null,
+    needs: [...checked.flatMap((health) => health.findings.needs), ...familyFindings.needs],
+    urgentRemedy: blocker ? followedBy(blocker.remedy, checkAgainStep) : null,
+    otherRemedy: first ? followedBy(first.remedy, checkAgainStep) : null,
   })
 }
 
@@ -307,23 +330,23 @@ function stepAfterCheck(
  * Searches AWS for clones that lockstep.yaml doesn't list, and adds a finding for each. Such a
  * clone misses every rotation, and keeps accepting an old password.
  */
-async function searchClones(
+async function checkUnlistedClones(
   family: FamilyContext,
-  answering: readonly RegionName[],
+  reachableRegions: readonly RegionName[],
   findings: Findings,
 ): Promise<void> {
   const { members, regions, searchRegions } = family.settings
-  const listed = new Set<string | null>(members.map(({ clusterId }) => clusterId))
+  const memberIds = new Set<string | null>(members.map(({ clusterId }) => clusterId))
   const { groups, unseenOrigins, failures } = await discoverClusters(family.aws, {
-    from: [...members, ...answering.map((region) => family.scopeOf(region))],
+    from: [...members, ...reachableRegions.map((region) => family.scopeOf(region))],
     regions: searchRegions,
-    without: regions.filter((region) => !answering.includes(region)),
+    without: regions.filter((region) => !reachableRegions.includes(region)),
   })
-  const related = groups.filter(({ clusters }) =>
-    clusters.some(({ clusterId }) => listed.has(clusterId)),
+  const relatedGroups = groups.filter(({ clusters }) =>
+    clusters.some(({ clusterId }) => memberIds.has(clusterId)),
   )
-  for (const clone of related.flatMap(({ clusters }) => clusters)) {
-    if (listed.has(clone.clusterId)) continue
+  for (const clone of relatedGroups.flatMap(({ clusters }) => clusters)) {
+    if (memberIds.has(clone.clusterId)) continue
     findings.add(
       'error',
       'CLONE_NOT_LISTED',
@@ -332,7 +355,7 @@ async function searchClones(
     )
   }
   for (const { clusterId, originId, message } of unseenOrigins) {
-    if (listed.has(clusterId) && !listed.has(originId)) findings.note('NOT_CHECKED', message)
+    if (memberIds.has(clusterId) && !memberIds.has(originId)) findings.note('NOT_CHECKED', message)
   }
   for (const failure of formatFailures(failures)) {
     findings.note(
@@ -343,7 +366,10 @@ async function searchClones(
   }
 }
 
-/** Adds each Region's gaps to its findings. `checkRegion` has already reported a user without any key. */
+/**
+ * Compares the keys of all Regions, and adds each gap to the findings of the Region that lacks the
+ * key. `checkRegion` has already reported a user without any key.
+ */
 function checkKeys({ settings }: FamilyContext, checked: readonly RegionHealth[]): void {
   const listings = checked.flatMap(({ keys }) => keys)
   const gaps = compareKeys(settings, listings).filter(({ kind }) => kind !== 'keyless')
@@ -354,7 +380,10 @@ function checkKeys({ settings }: FamilyContext, checked: readonly RegionHealth[]
     )
 }
 
-function checkState(family: FamilyContext, status: Status, findings: Findings): void {
+/**
+ * Adds the findings that follow from the family's status, such as an outage or an overdue rotation.
+ */
+function checkStatus(family: FamilyContext, status: Status, findings: Findings): void {
   const { state, dueAt, isOverdue, regions, outage } = status
   if (outage)
     findings.add('error', 'FAILED_OVER', describeOutage(status.family, outage), {
@@ -395,16 +424,16 @@ function compareOtherUsers(
   findings: Findings,
 ): void {
   const listings = checked.flatMap((health) => health.listings)
-  const differing = rowsByUser(listings)
+  const differingUsers = rowsByUser(listings)
     .map(([user]) => user)
     .filter((user) => !listings.every((listing) => canLogIn(listing, user)))
-    .filter((user) => !family.settings.users.some((own) => sameUser(own, user)))
-  if (differing.length === 0) return
+    .filter((user) => !family.settings.users.some((familyUser) => sameUser(familyUser, user)))
+  if (differingUsers.length === 0) return
   findings.note(
     'USERS_DIFFER',
     new Message(
       'other users are missing or locked on some HSMs',
-      new Listing('They are', differing.map(formatUser)),
+      new Listing('They are', differingUsers.map(formatUser)),
     ),
     {
       instruction: 'See where:',
@@ -437,13 +466,13 @@ function checkCoverage(
 
 function summarizeCheckedRegion(
   region: RegionName,
-  { checked, shared, restorePoints }: CheckResults,
+  { checked, familyFindings, restorePoints }: CheckResults,
 ): RegionCheck {
   const health = checked.find(({ name }) => name === region)
   const condition = health ? checkedCondition(health) : 'untried'
   return {
     region,
-    state: health ? readinessOf([...health.findings.all, ...shared.all]) : 'unknown',
+    state: health ? readinessOf([...health.findings.all, ...familyFindings.all]) : 'unknown',
     condition,
     works: CONDITIONS[condition].works,
     stopped: health?.region ? isStopped({ region: health.region }) : null,
@@ -454,6 +483,7 @@ function summarizeCheckedRegion(
   }
 }
 
+/** Returns the result for a family that an error has kept from being checked. */
 function uncheckedFamily(family: string, { code, text, remedy }: LockstepError): FamilyCheck {
   const finding: Finding = { code, severity: 'unknown', region: null, message: text, remedy }
   return {

@@ -101,7 +101,7 @@ function reportUnfinished({ name, findings }: RegionHealth, isStopped: boolean):
   findings.add('error', 'UNFINISHED_CHANGE', message, { needs: 'repair' })
 }
 
-/** Tells whether the check may log in, and adds a finding if another run is at work. */
+/** Tells whether the check may log in, and adds a finding if another run is in progress. */
 function mayLogIn(
   { family, name, findings }: RegionHealth,
   state: StoredState,
@@ -128,7 +128,9 @@ function mayLogIn(
   return otherRun === null
 }
 
-/** An alternating user may be able to log in, and still have no key to use. Its Region doesn't work then. */
+/**
+ * Reports an alternating user who can log in, but has no key to use. Its Region doesn't work then.
+ */
 function reportKeyless(health: RegionHealth): void {
   const gaps = compareKeys(health.family.settings, health.keys)
   // If the inactive user sees keys there, `checkKeys` names them, and the command that shares them.
@@ -139,7 +141,10 @@ function reportKeyless(health: RegionHealth): void {
   health.lacksKeys = health.keys.some(({ isInactive, keys }) => !isInactive && keys.every(isPublic))
 }
 
-/** A backup may be older than all of a user's keys, and in an outage no comparison would show that. */
+/**
+ * Reports a user who has no keys on a cold cluster that runs during an outage. The cluster's backup
+ * may be older than all of that user's keys, and no comparison with the lost Region can show that.
+ */
 function reportKeylessBackup(health: RegionHealth, { created = [] }: RegionCheckRequest): void {
   if (health.skip.lost.length === 0) return
   const listings = health.keys.length > 0 ? health.keys : created
@@ -181,7 +186,7 @@ function describeOtherRun({ document }: StoredState, now: number): string | null
   const lease = liveLease(document, now)
   if (lease)
     return `Another run (${lease.holder}) may be changing the password until ${formatMinute(lease.until)}.`
-  // Until somebody takes a killed run's lease, only its expiry limits when a command may arrive.
+  // Until another run takes a killed run's lease, only its expiry limits when a command may arrive.
   const inFlight =
     document.changing &&
     (unlessExpired(document.lease, now) ?? unlessExpired(document.inFlight, now))

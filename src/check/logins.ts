@@ -121,26 +121,29 @@ async function tryCluster(context: LoginContext, cluster: GuardedCluster): Promi
     }),
   )
   if (verdict === null) return null
-  const unlisted = verdict
+  const keysError = verdict
     ? await catchExpected(
         tryInactiveUser(context, cluster).then((inactive) => listKeys(context, cluster, inactive)),
       )
     : undefined
-  if (unlisted) findings.addError(unlisted)
-  // The last contact decides. `USAGE` says only that the utility can't list keys.
-  if (unlisted && unlisted.code !== 'USAGE') return unlisted.code === 'LOGIN_REFUSED' ? false : null
-  const blocker = await catchExpected(checkAdmin(context, cluster))
+  if (keysError) findings.addError(keysError)
+  // This later failure overrules the successful logins, except for `USAGE`, which says only that
+  // the utility can't list keys.
+  if (keysError && keysError.code !== 'USAGE')
+    return keysError.code === 'LOGIN_REFUSED' ? false : null
+  const adminError = await catchExpected(checkAdmin(context, cluster))
   // Missing signers are normally only a note, because the host that runs a repair may have them.
   // With --admin-login they count, because they keep that check from reaching a verdict.
-  if (blocker?.code === 'APPROVAL_NEEDED' && !adminLogin) findings.addError(blocker, 'note')
-  else if (blocker) findings.addError(blocker)
+  if (adminError?.code === 'APPROVAL_NEEDED' && !adminLogin) findings.addError(adminError, 'note')
+  else if (adminError) findings.addError(adminError)
 
-  return verdict && hasCode(blocker, 'HSM_UNREACHABLE') ? null : verdict
+  return verdict && hasCode(adminError, 'HSM_UNREACHABLE') ? null : verdict
 }
 
 /**
- * Handles the error for HSMs that don't answer. If that is only some of the cluster's HSMs, it may
- * still work without them, but the utility refuses to continue. Otherwise its Region may be lost.
+ * Returns the error, with a step that skips the unreachable HSMs if those are only some of the
+ * cluster's. It may still work without them, but the utility refuses to continue. If no HSM
+ * answers, the Region may be lost, so this sets its `probe` to `unreachable` instead.
  */
 function withSkipRemedy(
   health: RegionHealth,
@@ -157,6 +160,10 @@ function withSkipRemedy(
   return error.withRemedy(rerunStep(health.family.io, purpose, { skip: hsmIds }))
 }
 
+/**
+ * Tries each credential on a cluster, adds a finding for each failure, and tells whether all
+ * worked.
+ */
 async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promise<boolean> {
   const { health, sessions, credentials } = context
   const session = await sessions.get('user', cluster.targets)
@@ -172,7 +179,7 @@ async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promis
   return isAccepted
 }
 
-/** Tries a password on a cluster, and returns null if it works on every HSM. */
+/** Tries a password on a cluster. Returns what is wrong, or null if it works on every HSM. */
 async function findLoginFault(
   { health, guard }: LoginContext,
   cluster: GuardedCluster,
@@ -205,13 +212,13 @@ async function tryInactiveUser(
   const verified = verifiedCredentials(settings, cluster.state.document, cluster.clusterId)
   const inactive = verified.find(({ user }) => !credentialFor([user], credentials))
   if (inactive === undefined) {
-    const unknown = `the inactive user has no verified password on ${formatCluster(cluster)}`
+    const noPasswordMessage = `the inactive user has no verified password on ${formatCluster(cluster)}`
     // A cluster that has started from a backup should have got both users' passwords together.
     const { document } = cluster.state
     const hasBoth = settings.users.every((user) => hasUser(document, user))
     if (cluster.role === 'cold' && verified.length > 0 && hasBoth)
-      health.findings.add('error', 'BEHIND', unknown, { needs: 'inactive-password' })
-    else health.findings.note('NOT_CHECKED', unknown)
+      health.findings.add('error', 'BEHIND', noPasswordMessage, { needs: 'inactive-password' })
+    else health.findings.note('NOT_CHECKED', noPasswordMessage)
     return []
   }
   const fault = await findLoginFault(context, cluster, inactive)
@@ -222,8 +229,9 @@ async function tryInactiveUser(
 }
 
 /**
- * Lists a cluster's keys as each crypto user, since only an owner sees the keys that it hasn't shared.
- * If one listing fails, it keeps none, because the comparison would take the unseen keys for missing.
+ * Lists a cluster's keys as each crypto user, since only an owner sees the keys that it hasn't
+ * shared. If one listing fails, it keeps none, because the comparison would take the unseen keys
+ * for missing.
  */
 async function listKeys(
   { health, sessions, guard, options, credentials }: LoginContext,
@@ -233,9 +241,16 @@ async function listKeys(
   if (!(options.keys ?? capabilitiesOf(sessions.client.utility).listsKeys)) return
   const listings: KeyListing[] = []
   try {
-    for (const one of [...credentials, ...inactive].filter(({ user }) => user.type === 'CU')) {
-      const keys = await guard.listKeys(cluster, one)
-      listings.push({ user: one.user, isInactive: inactive.includes(one), cluster, keys })
+    for (const credential of [...credentials, ...inactive].filter(
+      ({ user }) => user.type === 'CU',
+    )) {
+      const keys = await guard.listKeys(cluster, credential)
+      listings.push({
+        user: credential.user,
+        isInactive: inactive.includes(credential),
+        cluster,
+        keys,
+      })
     }
     health.keys.push(...listings)
   } catch (error) {
@@ -317,6 +332,10 @@ async function checkRotatedAdmin(
     )
 }
 
+/**
+ * Describes a refused password. A result without failures means that it was refused earlier, and
+ * wasn't tried again.
+ */
 function describeRefusal(
   cluster: GuardedCluster,
   user: HsmUserRef,

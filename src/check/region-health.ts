@@ -25,11 +25,16 @@ export interface RegionHealth extends RegionObservation {
   readonly clusters: readonly Cluster[] | null
   /** How many HSMs AWS lists: 0 in a cold Region, and null if AWS didn't list the clusters. */
   readonly hsmCount: number | null
-  /** Null unless the clusters, a valid state and the secrets could all be read. */
+  /**
+   * The Region as it was read, or null unless its clusters, a valid state and its secrets could all
+   * be read.
+   */
   region: Region | null
   probe: RegionObservation['probe']
   lacksKeys: boolean
+  /** The users that each target has listed. */
   readonly listings: UserListing[]
+  /** The keys that each user has listed on each cluster. */
   readonly keys: KeyListing[]
   /** The Regions and HSMs that this run skips. */
   readonly skip: Skip
@@ -40,21 +45,22 @@ export interface RegionCheckOptions {
   /** The Regions and HSMs to leave out. */
   readonly skip?: Skip | undefined
   /**
-   * Whether passwords that were refused may be tried once more. `stored-once` allows that for a stored
-   * password, unless a failover or failback has done so.
+   * Whether passwords that were refused may be tried once more. `stored-once` allows that for a
+   * stored password, unless a failover or failback has done so.
    */
   readonly retry?: boolean | 'stored-once' | undefined
   /**
-   * Whether to list the users' keys. By default, they are listed if the utility can do that. With CMU,
-   * `true` causes a finding.
+   * Whether to list the users' keys. By default, they are listed if the utility can do that. With
+   * CMU, `true` causes a finding.
    */
   readonly keys?: boolean | undefined
   /**
-   * A failover can't wait for another run to end, so it logs in even while that run has the lease.
-   * It only avoids a Region whose applications have been stopped by a change. It also leaves out the
-   * inactive one of two alternating users.
+   * Whether a failover makes this check. A failover can't wait for another run to end, so it logs
+   * in even while that run has the lease. It only avoids a Region whose applications have been
+   * stopped by a change. It also leaves out the inactive one of two alternating users.
    */
   readonly isFailover?: boolean
+  /** Whether to log in as the admin too, for `--admin-login`. */
   readonly adminLogin?: boolean | undefined
 }
 

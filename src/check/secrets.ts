@@ -23,8 +23,8 @@ export async function checkSecrets(
     const error = published.findSetupError(family.settings, regions)
     if (error) findings.addError(error)
     await findings.tryOrAdd(() => published.requireNoLeftovers(), 'note')
-    const outside = published.describeOutsideReplicas(family.settings)
-    if (outside) findings.note('NOT_CHECKED', outside)
+    const replicaNote = published.describeOutsideReplicas(family.settings)
+    if (replicaNote) findings.note('NOT_CHECKED', replicaNote)
   }
 
   for (const scope of settingsIn(family.settings, name))
@@ -32,6 +32,9 @@ export async function checkSecrets(
   await findings.tryOrAdd(() => checkAdminState(health))
 }
 
+/**
+ * Adds a finding if a Region or its secret doesn't have the password that the family should have.
+ */
 function checkDesiredPassword(health: RegionHealth, regions: readonly Region[]): void {
   const { family, name, region, findings } = health
   const history = historyOf(regions)

@@ -49,21 +49,21 @@ export interface Diagnosis {
 }
 
 /**
- * Checks what this host needs for some families. It logs in to no HSM, and writes nothing. A mistake
- * in one family's settings is a failed check, and doesn't hide the others.
+ * Checks what this host needs for some families. It logs in to no HSM, and writes nothing. A
+ * mistake in one family's settings is a failed check, and doesn't hide the others.
  *
  * It doesn't test the host's clock or the permission to write secrets, and it runs no hook.
  */
 export async function diagnoseFamilies(families: Families): Promise<Diagnosis> {
   const [family] = families.opened as [FamilyContext]
-  const ends = await families.readEach(diagnoseFamily)
+  const outcomes = await families.readEach(diagnoseFamily)
   throwIfInterrupted(family.io.signal)
-  const all = ends.flatMap(({ result }) =>
+  const allChecks = outcomes.flatMap(({ result }) =>
     result instanceof LockstepError ? failedCheck('config', null, result) : result,
   )
   // Remove duplicates. Families share this host, clusters share their certificate files and their
   // admin's secret, and every session reports a faulty file again.
-  const checks = distinctBy(all, ({ region, message }) => `${region} ${message.headline}`)
+  const checks = distinctBy(allChecks, ({ region, message }) => `${region} ${message.headline}`)
   const next = stepForProblems(checks, new LockstepCommand('doctor', {}, families.names)) ?? {
     instruction: 'Try the password in each Region:',
     command: new LockstepCommand('check', {}, families.names),
@@ -80,22 +80,22 @@ async function diagnoseFamily(family: FamilyContext): Promise<DoctorCheck[]> {
       listed: await catchExpected(family.listClusters(region)),
     })),
   )
-  const ofRegions = await Promise.all(
+  const regionChecks = await Promise.all(
     answers.map(({ region, listed }) => diagnoseRegion(family, region, listed)),
   )
   const clusters = withoutErrors(answers.map(({ listed }) => listed)).flat()
   // Without clusters, the utility can't be checked: their HSM type decides which one is needed.
-  const ofHost = clusters.length === 0 ? [] : await diagnoseClusters(family, clusters)
+  const hostChecks = clusters.length === 0 ? [] : await diagnoseClusters(family, clusters)
   for (const signer of Object.values(family.settings.signers).flat()) {
     const work = readPublicKey(signer).then(() => `the public key of ${signer.name} can be read`)
-    ofHost.push(await runCheck('admin', null, work))
+    hostChecks.push(await runCheck('admin', null, work))
   }
   const admin = users.find(({ type }) => type !== 'CU')
   if (admin) {
     const unchecked = `whoever can read the state of ${name} is an admin of the HSMs, since "users" has ${formatUser(admin)}`
-    ofHost.push(await runCheck('state', null, Promise.resolve({ unchecked })))
+    hostChecks.push(await runCheck('state', null, Promise.resolve({ unchecked })))
   }
-  return [...ofRegions.flat(), ...ofHost]
+  return [...regionChecks.flat(), ...hostChecks]
 }
 
 /**
@@ -123,16 +123,22 @@ export async function diagnoseHost(aws: Aws, io: Io, profile?: string): Promise<
   }
 }
 
-/** Tells whether `init` cures a problem. One `init` cures all missing secrets. */
+/** Tells whether `init` fixes a problem. One run of it creates all missing secrets. */
 export function needsInit({ remedy }: DoctorCheck): boolean {
   return remedy?.command instanceof LockstepCommand && remedy.command.name === 'init'
 }
 
-/** Returns null if there is no problem. */
-function stepForProblems(checks: readonly DoctorCheck[], again: LockstepCommand): Step | null {
+/** Returns the next step for the failed checks, or null if none has failed. */
+function stepForProblems(
+  checks: readonly DoctorCheck[],
+  doctorCommand: LockstepCommand,
+): Step | null {
   const problems = checks.filter(({ code }) => code !== null)
   if (problems.length === 0) return null
-  const recheckStep = { instruction: 'When you have fixed that, look again:', command: again }
+  const recheckStep = {
+    instruction: 'When you have fixed that, look again:',
+    command: doctorCommand,
+  }
   return problems.find(needsInit)?.remedy ?? recheckStep
 }
 
@@ -154,6 +160,7 @@ async function diagnoseRegion(
   return [...checks, ...(await diagnoseSecrets(family, region))]
 }
 
+/** Checks the utility and its config, each cluster's state and route, and the family's users. */
 async function diagnoseClusters(
   family: FamilyContext,
   clusters: readonly Cluster[],
@@ -161,32 +168,32 @@ async function diagnoseClusters(
   // If the configured utility doesn't fit the clusters, `openClient` reports that below. The other
   // checks then assume `UNIVERSAL_UTILITY`.
   const utility = tryOrNull(() => chooseUtility(family.settings, clusters)) ?? UNIVERSAL_UTILITY
-  const opening = family.openClient(clusters)
-  const installed = await runCheck('utility', null, opening.then(checkUtility))
-  const client = installed.code === null ? await opening : null
+  const clientPromise = family.openClient(clusters)
+  const utilityCheck = await runCheck('utility', null, clientPromise.then(checkUtility))
+  const client = utilityCheck.code === null ? await clientPromise : null
   const listings: UserListing[] = []
-  const routes = await Promise.all(
+  const routeChecks = await Promise.all(
     clusters.map((cluster) =>
       runCheck('route', cluster.region, checkRoute(family, utility, client, cluster, listings)),
     ),
   )
-  const states = await Promise.all(
-    clusters.map((cluster) => runCheck('cluster', cluster.region, checkState(cluster))),
+  const clusterChecks = await Promise.all(
+    clusters.map((cluster) => runCheck('cluster', cluster.region, checkClusterActive(cluster))),
   )
-  const connected = listings.map(({ target }) => target.clusterId)
+  const connectedIds = listings.map(({ target }) => target.clusterId)
   const checks = [
-    ...(await diagnoseHostConfig(family, utility, clusters, connected)),
-    ...states,
-    ...routes,
+    ...(await diagnoseHostConfig(family, utility, clusters, connectedIds)),
+    ...clusterChecks,
+    ...routeChecks,
   ]
-  const [reached] = listings
-  if (client === null || reached === undefined) return [installed, ...checks]
+  const [firstListing] = listings
+  if (client === null || firstListing === undefined) return [utilityCheck, ...checks]
 
   // CMU has to reach an HSM before it shows whether it's new enough to prompt for a password.
-  const promptCheck = client.requirePasswordPrompt?.(reached.target, family.io.signal)
+  const promptCheck = client.requirePasswordPrompt?.(firstListing.target, family.io.signal)
   const fault = promptCheck && (await catchExpected(promptCheck))
   return [
-    fault ? failedCheck('utility', null, fault) : installed,
+    fault ? failedCheck('utility', null, fault) : utilityCheck,
     ...checks,
     await runCheck('users', null, checkUsers(family, listings)),
   ]
@@ -205,7 +212,7 @@ async function checkUsers(
   return `the utility lists ${summarizeUsers(users.map(formatUser))}`
 }
 
-async function checkState(cluster: Cluster): Promise<string> {
+async function checkClusterActive(cluster: Cluster): Promise<string> {
   requireActive(cluster, Skip.NOTHING, "Wait until it's ACTIVE.")
   return `${cluster.clusterId} is ACTIVE`
 }
@@ -222,8 +229,8 @@ async function checkIdentity(aws: Aws, scope: AwsScope): Promise<string> {
 
 /**
  * Checks that the utility can reach a cluster's HSMs, with every command that needs no login, and
- * adds their users to `listings`. Without a working utility (`client` is null), it only tests whether
- * the HSMs' port is open.
+ * adds their users to `listings`. Without a working utility (`client` is null), it only tests
+ * whether the HSMs' port is open.
  */
 async function checkRoute(
   { io }: FamilyContext,

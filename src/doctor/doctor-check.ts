@@ -15,12 +15,12 @@ export interface DoctorCheck {
     | 'state'
     | 'secret'
     | 'admin'
-  /** Null if the check concerns this host rather than a Region. */
+  /** The Region that was checked, or null if the check concerns this host. */
   readonly region: RegionName | null
-  /** Null if no problem was found. */
+  /** The code of the problem, or null if none was found. */
   readonly code: ErrorCode | null
   /**
-   * False if `doctor` had no way to check this. A null `code` then doesn't mean that all is well.
+   * Whether `doctor` was able to check this. If not, a null `code` doesn't mean that all is well.
    */
   readonly checked: boolean
   readonly message: Message
@@ -31,7 +31,7 @@ export interface DoctorCheck {
 export type CheckMessage = string | { readonly unchecked: string }
 
 /** The error codes that point to a problem on this host, whichever Region was being checked. */
-const HOST_FAULTS: readonly ErrorCode[] = [
+const HOST_ERROR_CODES: readonly ErrorCode[] = [
   'FILE_UNUSABLE',
   'CLIENT_CONFIG_UNUSABLE',
   'UTILITY_FAILED',
@@ -65,6 +65,6 @@ export function failedCheck(
   region: RegionName | null,
   { code, text, remedy }: LockstepError,
 ): DoctorCheck {
-  const where = HOST_FAULTS.includes(code) ? null : region
+  const where = HOST_ERROR_CODES.includes(code) ? null : region
   return { topic, region: where, checked: true, code, message: text, remedy }
 }

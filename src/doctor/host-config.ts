@@ -29,12 +29,12 @@ export async function diagnoseHostConfig(
   const host = await catchExpected(readHostConfig(utility, settings))
   if (host instanceof LockstepError) return [failedCheck('config', null, host)]
 
-  const known = {
+  const knownClusters = {
     family: settings.members.map(({ clusterId }) => clusterId),
     listedClusters: family.seenClusters(),
   }
-  const certificates = clusters.map((cluster) => {
-    const entry = findConfigEntry(host.entries, cluster, known)
+  const certificateChecks = clusters.map((cluster) => {
+    const entry = findConfigEntry(host.entries, cluster, knownClusters)
     const hasConnected = connected.includes(cluster.clusterId)
     return runCheck(
       'certificate',
@@ -42,7 +42,7 @@ export async function diagnoseHostConfig(
       checkCertificates(entry, cluster, hasConnected, clock.now()),
     )
   })
-  return Promise.all([runCheck('config', null, describeConfig(host)), ...certificates])
+  return Promise.all([runCheck('config', null, describeConfig(host)), ...certificateChecks])
 }
 
 /**

@@ -9,8 +9,8 @@ import { type CheckMessage, type DoctorCheck, runCheck } from './doctor-check.js
 export function diagnoseSecrets(family: FamilyContext, region: RegionName): Promise<DoctorCheck[]> {
   return Promise.all([
     runCheck('state', region, checkState(family, region)),
-    ...secretsOf(family, region).map((named) =>
-      runCheck('secret', region, readSecret(named).then(checkSecret)),
+    ...secretsOf(family, region).map((secret) =>
+      runCheck('secret', region, readSecret(secret).then(checkSecret)),
     ),
     ...(family.admins ? [runCheck('admin', region, checkState(family.admins, region))] : []),
     ...settingsIn(family.settings, region).map((scope) => {

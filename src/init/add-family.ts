@@ -32,13 +32,14 @@ export interface AddedFamily {
   readonly path: string
   readonly isNewFile: boolean
   readonly name: string
-  /** The source first, and the clusters without HSMs last. */
+  /** The family's clusters. The source comes first, and those without HSMs last. */
   readonly clusters: readonly Cluster[]
 }
 
+/** The family that the flags of `init` describe. */
 interface NewFamily {
   readonly name: string
-  /** May be empty, in which case a person must fill in `users` afterward. */
+  /** The values of `--user`. If there are none, a person must fill in `users` afterward. */
   readonly users: readonly string[]
   readonly state?: string | undefined
   readonly secret?: string | undefined
@@ -55,36 +56,37 @@ const COMMENT_COLUMN = 30
 /**
  * Finds a group of clones, and writes it as a family to a new or existing lockstep.yaml.
  * @param check throws if the new family must not be written
- * @returns null if the file has that family already. Then nothing is searched or written.
+ * @returns what was written, or null if the file has that family already. Then nothing is searched
+ *   or written.
  * @throws {LockstepError} `USAGE`, `SETTINGS_INVALID`, `FILE_UNUSABLE`, and those of
  *   `chooseClusters`
  */
 export async function addFamily(
   search: NamedClusters,
-  given: NewFamily,
+  request: NewFamily,
   check?: (settings: FamilySettings) => Promise<void>,
 ): Promise<AddedFamily | null> {
-  const family = { ...given, users: given.users.map(parseNewUser) }
+  const family = { ...request, users: request.users.map(parseNewUser) }
   const { name, file } = family
   requireWellFormed(family)
   const path = namedFile(file) || SETTINGS_FILE
   const isNewFile = !existsSync(path)
-  const existing = isNewFile ? null : await readSettingsFile(file)
-  if (existing?.names.includes(name)) {
-    requireSameFamily(existing.family(name), search, family)
+  const existingFile = isNewFile ? null : await readSettingsFile(file)
+  if (existingFile?.names.includes(name)) {
+    requireSameFamily(existingFile.family(name), search, family)
     return null
   }
 
-  const known = existing?.names.flatMap(
-    (one) => tryOrNull(() => existing.family(one).members) ?? [],
+  const known = existingFile?.names.flatMap(
+    (familyName) => tryOrNull(() => existingFile.family(familyName).members) ?? [],
   )
   const chosen = await chooseClusters({ ...search, known })
   throwIfInterrupted(search.io.signal)
-  requireWholeSearch(chosen, search, path)
-  const before = isNewFile ? HEADER : await readText(path)
-  const keys = [...formatClusters(chosen), ...formatSettings(family, before)]
-  const text = appendFamily(before, [`${toYaml(name)}:`, ...keys.map((line) => `  ${line}`)])
-  const settings = requireUsable(text, path, family)
+  requireCompleteSearch(chosen, search, path)
+  const oldText = isNewFile ? HEADER : await readText(path)
+  const keys = [...formatClusters(chosen), ...formatSettings(family, oldText)]
+  const text = appendFamily(oldText, [`${toYaml(name)}:`, ...keys.map((line) => `  ${line}`)])
+  const settings = requireValidFamily(text, path, family)
   if (settings) await check?.(settings)
   throwIfInterrupted(search.io.signal)
   await writeFileAtomically(path, text, isNewFile ? { mode: 0o644, exclusive: true } : {})
@@ -110,8 +112,8 @@ function requireWellFormed(family: NewFamily): void {
 }
 
 /**
- * Checks that the flags say nothing else than the file does. So the same command can run again, but
- * no flag seems to change a family.
+ * Checks that the flags agree with a family that the file already has. That lets the same command
+ * run again, while a flag that would be ignored causes an error.
  */
 function requireSameFamily(
   settings: FamilySettings,
@@ -138,21 +140,22 @@ function requireSameFamily(
 }
 
 /**
- * One profile replaces the file's for this run. But if profiles tell the family's accounts apart, that
- * would create another account's secrets in this one.
+ * Tells whether `--profile` fits an existing family. A single profile may replace the file's for
+ * this run, unless profiles tell the family's accounts apart. In that case, `init` would create
+ * another account's secrets in this one.
  */
 function agreesWithProfiles(settings: FamilySettings, profiles: readonly string[]): boolean {
   if (profiles.length === 0) return true
-  const others = settings.members.filter(({ profile = '' }) => !profiles.includes(profile))
-  if (profiles.length > 1) return others.length === 0
-  return hasOneProfile(settings) || others.every(({ roleArn }) => roleArn !== undefined)
+  const otherMembers = settings.members.filter(({ profile = '' }) => !profiles.includes(profile))
+  if (profiles.length > 1) return otherMembers.length === 0
+  return hasOneProfile(settings) || otherMembers.every(({ roleArn }) => roleArn !== undefined)
 }
 
 /**
  * Refuses the result of a search that has failed somewhere, unless `--cluster` names the clusters.
  * A clone that the family lacks would keep its password at every rotation.
  */
-function requireWholeSearch(
+function requireCompleteSearch(
   { clusters, cold, failures: [failure] }: ChosenClusters,
   { refs, io }: NamedClusters,
   path: string,
@@ -179,20 +182,21 @@ function parseNewUser(text: string): string {
   )
 }
 
+/** Returns the YAML lines for `source`, `destinations`, `cold` and `profile`. */
 function formatClusters({ clusters, cold }: ChosenClusters): string[] {
   const [source, ...destinations] = clusters
   const isOneProfile = [...clusters, ...cold].every(({ profile }) => profile === source.profile)
 
-  function entry(cluster: Cluster): string {
+  function formatEntry(cluster: Cluster): string {
     if (isOneProfile || cluster.profile === null) return formatCluster(cluster)
     return toYaml({ cluster: formatCluster(cluster), profile: cluster.profile })
   }
 
-  const lines = [commented(`source: ${entry(source)}`, 'the cluster that changes first')]
-  if (destinations.length > 0) lines.push(commented('destinations:', 'its clones'))
-  lines.push(...destinations.map((cluster) => `  - ${entry(cluster)}`))
-  if (cold.length > 0) lines.push(commented('cold:', 'clones that usually have no HSMs'))
-  lines.push(...cold.map((cluster) => `  - ${entry(cluster)}`))
+  const lines = [withComment(`source: ${formatEntry(source)}`, 'the cluster that changes first')]
+  if (destinations.length > 0) lines.push(withComment('destinations:', 'its clones'))
+  lines.push(...destinations.map((cluster) => `  - ${formatEntry(cluster)}`))
+  if (cold.length > 0) lines.push(withComment('cold:', 'clones that usually have no HSMs'))
+  lines.push(...cold.map((cluster) => `  - ${formatEntry(cluster)}`))
   if (isOneProfile && source.profile !== null) lines.push(`profile: ${toYaml(source.profile)}`)
   return lines
 }
@@ -200,15 +204,15 @@ function formatClusters({ clusters, cold }: ChosenClusters): string[] {
 /** Returns the lines for the flags, and for the usual keys that the file's `defaults` don't set. */
 function formatSettings(
   { name, users, state, secret, alternate }: NewFamily,
-  file: string,
+  fileText: string,
 ): string[] {
-  const document = parseDocument(file)
+  const document = parseDocument(fileText)
 
-  function unlessDefault(key: string, usual: string): string | undefined {
-    return document.hasIn(['defaults', key]) ? undefined : usual
+  function unlessDefault(key: string, usualValue: string): string | undefined {
+    return document.hasIn(['defaults', key]) ? undefined : usualValue
   }
 
-  const forApplications = 'what applications read, in each Region'
+  const secretComment = 'what applications read, in each Region'
   const keys = [
     ['users', users, 'the HSM users to rotate'],
     ['alternate', alternate, 'they take turns, so applications keep running'],
@@ -224,15 +228,15 @@ function formatSettings(
       'where lockstep keeps passwords',
     ],
     ['every', unlessDefault('every', '90d'), 'how often a rotation is due'],
-    ['secret', secret, forApplications],
+    ['secret', secret, secretComment],
   ] as const
   const lines = keys.flatMap(([key, value, comment]) =>
-    value ? commented(`${key}: ${toYaml(value)}`, comment) : [],
+    value ? withComment(`${key}: ${toYaml(value)}`, comment) : [],
   )
   const example = secret
     ? undefined
     : unlessDefault('secret', `hsm/{family}${alternate ? '' : '/{user}'}`)
-  return example ? [...lines, commented(`# secret: ${example}`, forApplications)] : lines
+  return example ? [...lines, withComment(`# secret: ${example}`, secretComment)] : lines
 }
 
 /**
@@ -254,7 +258,7 @@ function appendFamily(text: string, family: readonly string[]): string {
  * example, sharing a user with an existing family would make both families unusable.
  * @returns its settings, or null if it has no users yet
  */
-function requireUsable(
+function requireValidFamily(
   text: string,
   path: string,
   { name, users }: NewFamily,
@@ -273,7 +277,7 @@ function requireUsable(
   }
 }
 
-function commented(line: string, comment: string): string {
+function withComment(line: string, comment: string): string {
   return `${line.padEnd(COMMENT_COLUMN)} # ${comment}`
 }
 

@@ -1,5 +1,5 @@
-// What `init` refuses before it writes anything. It passes over what it can't read, since the secrets
-// may not exist yet, and this host needn't reach the HSMs.
+// The checks that `init` makes before it writes anything. They ignore what they can't read, since
+// the secrets may not exist yet, and this host needn't reach the HSMs.
 
 import { catchExpected, LockstepError, settleAll } from '../core/errors/errors.js'
 import { chooseClusters } from '../discovery/choose-clusters.js'
@@ -9,7 +9,10 @@ import { readUsers, type UserListing } from '../hsm/api/hsm-client.js'
 import { activeTargets } from '../hsm/api/target.js'
 import { requireUserListed } from '../hsm/users/listed-users.js'
 
-/** @throws {LockstepError} `STATE_UNUSABLE` if a state or an admin-state belongs to other clusters */
+/**
+ * Checks that the family's states, if they exist already, were written for its clusters.
+ * @throws {LockstepError} `STATE_UNUSABLE` if a state or an admin-state belongs to other clusters
+ */
 export async function requireOwnStates(family: FamilyContext): Promise<void> {
   const { regions } = family.settings
   await Promise.allSettled(regions.map((region) => family.listClusters(region)))
@@ -23,7 +26,11 @@ export async function requireOwnStates(family: FamilyContext): Promise<void> {
   }
 }
 
-/** @throws {LockstepError} `USER_NOT_FOUND`, except for the second alternating user, whom a rotation creates */
+/**
+ * Checks that the HSMs list the family's users. The second alternating user may be missing, since a
+ * rotation creates it.
+ * @throws {LockstepError} `USER_NOT_FOUND`
+ */
 export async function requireKnownUsers(family: FamilyContext): Promise<void> {
   const { users, alternate } = family.settings
   const listings = await catchExpected(listAllUsers(family))

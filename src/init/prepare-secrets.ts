@@ -32,7 +32,7 @@ export interface PreparedSecrets {
   readonly next: Step
 }
 
-interface Questions {
+interface InitPrompts {
   /** Shows the missing secrets, and returns whether to create them. */
   confirm(missing: readonly ListedSecret[]): Promise<boolean>
   /** Says what the admin's password is for, and returns whether a person can be asked for it. */
@@ -52,31 +52,33 @@ interface FoundSecret {
  */
 export async function prepareSecrets(
   family: FamilyContext,
-  { confirm, offer }: Questions,
+  { confirm, offer }: InitPrompts,
 ): Promise<PreparedSecrets> {
   const byRegion = await Promise.all(
     family.settings.regions.map((region) => findSecrets(family, region)),
   )
-  const all = byRegion.flat()
+  const allSecrets = byRegion.flat()
   const created: ListedSecret[] = []
   const filled: AwsSecret[] = []
 
-  async function work(): Promise<void> {
-    const missing = all.filter(({ state }) => state === 'missing')
+  async function createAndFill(): Promise<void> {
+    const missing = allSecrets.filter(({ state }) => state === 'missing')
     throwIfInterrupted(family.io.signal)
     if (missing.length > 0 && !(await confirm(missing.map(({ listed }) => listed))))
       throw new LockstepError('INTERRUPTED', 'no secret was created')
-    const made = await Promise.all(byRegion.map((secrets) => createMissing(family, secrets)))
-    created.push(...made.flat())
+    const createdByRegion = await Promise.all(
+      byRegion.map((secrets) => createMissing(family, secrets)),
+    )
+    created.push(...createdByRegion.flat())
     throwIfInterrupted(family.io.signal)
-    const empty = all
+    const emptyAdminSecrets = allSecrets
       .filter(({ listed, state }) => listed.key === 'admin-password' && state === 'empty')
       .map(({ secret }) => secret)
-    await storeAdminPasswords(family, empty, offer, filled)
+    await storeAdminPasswords(family, emptyAdminSecrets, offer, filled)
   }
 
-  const end = await catchExpected(work())
-  const errors = [...byRegion.flatMap(firstErrorOf), ...(end ? [end] : [])]
+  const error = await catchExpected(createAndFill())
+  const errors = [...byRegion.flatMap(firstErrorOf), ...(error ? [error] : [])]
   return {
     created,
     filled: filled.map(({ name, scope }) => ({ name, region: scope.region })),
@@ -85,20 +87,26 @@ export async function prepareSecrets(
   }
 }
 
+/**
+ * Returns each secret that lockstep.yaml names in a Region, and whether it's missing, empty or
+ * filled.
+ */
 async function findSecrets(family: FamilyContext, region: RegionName): Promise<FoundSecret[]> {
   const { state, adminState } = family.settings
-  const named: [ListedSecret['key'], AwsSecret][] = []
+  const namedSecrets: [ListedSecret['key'], AwsSecret][] = []
   const scope = family.scopeOf(region)
-  if (state.kind === 'secretsmanager') named.push(['state', family.secretNamed(state.value, scope)])
-  for (const { secret } of secretsOf(family, region)) named.push(['secret', secret])
-  for (const { secret } of adminSecretsOf(family, region)) named.push(['admin-password', secret])
+  if (state.kind === 'secretsmanager')
+    namedSecrets.push(['state', family.secretNamed(state.value, scope)])
+  for (const { secret } of secretsOf(family, region)) namedSecrets.push(['secret', secret])
+  for (const { secret } of adminSecretsOf(family, region))
+    namedSecrets.push(['admin-password', secret])
   if (adminState?.kind === 'secretsmanager')
-    named.push(['admin-state', family.secretNamed(adminState.value, scope)])
+    namedSecrets.push(['admin-state', family.secretNamed(adminState.value, scope)])
 
   const blocker = await catchExpected(requireOwnAccount(family, region))
   return Promise.all(
-    named.map(async ([key, secret]) => {
-      const found = await stateOf(secret)
+    namedSecrets.map(async ([key, secret]) => {
+      const found = await inspectSecret(secret)
       const mayBeWritten = found === 'missing' || (found === 'empty' && key === 'admin-password')
       const state = blocker && mayBeWritten ? blocker : found
       const caller = state === 'missing' ? await findCaller(family.aws, secret.scope) : undefined
@@ -108,15 +116,17 @@ async function findSecrets(family: FamilyContext, region: RegionName): Promise<F
   )
 }
 
-async function stateOf(secret: AwsSecret): Promise<FoundSecret['state']> {
-  const found = await catchExpected(secret.describe())
-  if (found instanceof MissingSecretError) return 'missing'
-  if (!('isEmpty' in found)) return found
+async function inspectSecret(secret: AwsSecret): Promise<FoundSecret['state']> {
+  const description = await catchExpected(secret.describe())
+  if (description instanceof MissingSecretError) return 'missing'
+  if (!('isEmpty' in description)) return description
   // A replica can't be written, and gets its primary's value.
-  return found.isEmpty && found.primaryRegion === null ? 'empty' : 'filled'
+  return description.isEmpty && description.primaryRegion === null ? 'empty' : 'filled'
 }
 
-/** Creates one Region's missing secrets, and returns those that no other run has just created. */
+/**
+ * Creates one Region's missing secrets. Returns them, except those that another run created first.
+ */
 async function createMissing(
   family: FamilyContext,
   secrets: readonly FoundSecret[],
@@ -133,7 +143,9 @@ async function createMissing(
   return created
 }
 
-/** A Region's secrets usually fail for the same reason, so one error is enough for each. */
+/**
+ * Returns at most one error for a Region's secrets, since they usually fail for the same reason.
+ */
 function firstErrorOf(secrets: readonly FoundSecret[]): LockstepError[] {
   const errors = secrets.flatMap(({ state }) => (state instanceof LockstepError ? state : []))
   return errors.filter(({ code }) => code !== 'INTERRUPTED').slice(0, 1)

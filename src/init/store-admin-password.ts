@@ -34,26 +34,31 @@ export interface AdminPasswordOffer {
 }
 
 /**
- * Asks for the admin's password, and stores it in the `empty` secrets once the source has accepted
- * it. Clusters with an `admin` or `admin-password` of their own get their own question, and the first
+ * Asks for the admin's password, and stores it in `emptySecrets` once the source has accepted it.
+ * Clusters with an `admin` or `admin-password` of their own get their own question, and the first
  * of them must accept the answer.
  * @param offer returns whether a person can be asked
- * @param filled gets each secret as soon as it has the password, so that an error loses none
- * @throws {LockstepError} `SECRET_UNUSABLE` if no password was typed, `ADMIN_REFUSED`, and the errors
- *   of AWS and the utility
+ * @param filled a list to which each secret is added as soon as it has the password, so that the
+ *   caller can report it even after an error
+ * @throws {LockstepError} `SECRET_UNUSABLE` if no password was typed, `ADMIN_REFUSED`, and the
+ *   errors of AWS and the utility
  */
 export async function storeAdminPasswords(
   family: FamilyContext,
-  empty: readonly AwsSecret[],
+  emptySecrets: readonly AwsSecret[],
   offer: (offer: AdminPasswordOffer) => boolean,
   filled: AwsSecret[],
 ): Promise<void> {
   const { settings } = family
-  const uses = localSettingsOf(settings)
+  const localSettings = localSettingsOf(settings)
   for (const [member] of groupBy(settings.members, credentialKey).values()) {
     const { id: name, key } = parseSecretSource(member.adminPassword.value)
-    const scopes = uses.filter((use) => credentialKey(use) === credentialKey(member)).map(scopeKey)
-    const secrets = empty.filter((one) => one.name === name && scopes.includes(scopeKey(one.scope)))
+    const scopes = localSettings
+      .filter((local) => credentialKey(local) === credentialKey(member))
+      .map(scopeKey)
+    const secrets = emptySecrets.filter(
+      (secret) => secret.name === name && scopes.includes(scopeKey(secret.scope)),
+    )
     if (secrets.length === 0) continue
 
     const regions = secrets.map(({ scope }) => scope.region)

@@ -1,5 +1,5 @@
-// Opens the clusters of a `keys sync`. It logs in by the rules of `check`: it takes no lease, keeps out
-// of another run's way, and records each refused login.
+// Opens the clusters of a `keys sync`. It logs in by the same rules as `check`: it takes no lease,
+// stops if another run has one, and records each refused login.
 
 import { LockstepError, settleAll } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
@@ -24,20 +24,24 @@ import { SessionPool } from '../hsm/api/session-pool.js'
 /** A running cluster, with the passwords of the family's users there. */
 export interface ClusterWithCredentials extends ActiveClusterWithState {
   readonly credentials: readonly Credential[]
-  /** What the Region's applications get. With `alternate`, that leaves out the inactive user. */
+  /**
+   * The credentials that the Region's applications get. With `alternate`, that leaves out the
+   * inactive user.
+   */
   readonly published: readonly Credential[]
 }
 
 /** The running clusters of a sync, and the means to log in there. */
 export interface KeySyncContext {
   readonly clusters: readonly ClusterWithCredentials[]
-  /** False with CMU. */
+  /** Whether the utility can list and copy keys, which CMU can't. */
   readonly hasKeyCommands: boolean
   readonly guard: LoginGuard
   /** Every Region that isn't skipped, for the family's next step. */
   readonly allRegions: RegionsByName
   /**
-   * Call this before each login and each copy. `guard.listKeys` calls it by itself.
+   * Checks that no other run has begun to change the family. Call this before each login and each
+   * copy. `guard.listKeys` calls it by itself.
    * @throws {LockstepError} `IN_USE` if another run has taken a lease meanwhile
    */
   requireStillNotInUse(): Promise<void>
@@ -45,20 +49,21 @@ export interface KeySyncContext {
 
 /**
  * Reads the family, and runs `work` on the running clusters of these Regions.
- * @throws {LockstepError} before any login, if one of the Regions is changing, in use or can't be read
+ * @throws {LockstepError} before any login, if one of the Regions is changing, in use or can't be
+ *   read
  */
 export async function withKeySyncContext<T>(
   family: FamilyContext,
   names: readonly RegionName[],
   skip: Skip,
-  work: (open: KeySyncContext) => Promise<T>,
+  work: (context: KeySyncContext) => Promise<T>,
 ): Promise<T> {
   const allRegions = await readRegions(family, skip)
-  const regions = names.map((name) => requireUsable(family, allRegions, name, skip))
-  const listed = regions.flatMap(({ clusters }) => clusters)
-  requireClones(listed)
-  requireDistinctAddresses(listed)
-  const client = await family.openClient(listed)
+  const regions = names.map((name) => requireUsableRegion(family, allRegions, name, skip))
+  const listedClusters = regions.flatMap(({ clusters }) => clusters)
+  requireClones(listedClusters)
+  requireDistinctAddresses(listedClusters)
+  const client = await family.openClient(listedClusters)
   const clusters = regions.flatMap((region) =>
     changeableClusters(family.settings, region, client.utility, skip).map((cluster) =>
       withCredentials(family.settings, cluster, publishedCredentials(family.settings, region)),
@@ -82,7 +87,11 @@ export async function withKeySyncContext<T>(
   }
 }
 
-function requireUsable(
+/**
+ * Returns a Region, and throws if it couldn't be read, has a damaged state, or is changing or in
+ * use.
+ */
+function requireUsableRegion(
   family: FamilyContext,
   allRegions: RegionsByName,
   name: RegionName,
@@ -92,40 +101,43 @@ function requireUsable(
   if (region instanceof LockstepError) throw region
   const damage = family.states.damageError(region.state)
   if (damage) throw damage
-  const blocker = describeChange(family, name, region.state.document)
+  const blocker = findConflictingChange(family, name, region.state.document)
   if (blocker) throw blocker.withRemedy(nextStep(family, allRegions, skip))
   return region
 }
 
-/** Returns an error if another run may change a password in a Region, or has left that unfinished. */
-function describeChange(
+/**
+ * Returns an error if another run may change a password in a Region, or has left that unfinished.
+ */
+function findConflictingChange(
   { settings, clock }: FamilyContext,
   name: RegionName,
   state: RegionState,
 ): LockstepError | null {
-  const running = liveLease(state, clock.now())
-  if (running) return new LockstepError('IN_USE', `${settings.name} is in use by ${running.holder}`)
-  const unfinished = `a password change is unfinished in ${name}`
-  return state.changing && new LockstepError('UNFINISHED_CHANGE', unfinished)
+  const lease = liveLease(state, clock.now())
+  if (lease) return new LockstepError('IN_USE', `${settings.name} is in use by ${lease.holder}`)
+  const message = `a password change is unfinished in ${name}`
+  return state.changing && new LockstepError('UNFINISHED_CHANGE', message)
 }
 
 /**
- * Adds the users' passwords to a cluster. If the state has verified none for a user, the published one
- * is used, which `check` would try.
- * @param tried the passwords that this run has just set or tried there, which come before all others
+ * Returns a cluster with the passwords of the family's crypto users. If the state has no verified
+ * password for a user, it takes the published one, as `check` does.
+ * @param preferred the passwords that this run has just set or tried there, which come before all
+ *   others
  */
 export function withCredentials(
   settings: FamilySettings,
   cluster: ActiveClusterWithState,
   published: readonly Credential[],
-  tried: readonly Credential[] = [],
+  preferred: readonly Credential[] = [],
 ): ClusterWithCredentials {
   const verified = verifiedCredentials(settings, cluster.state.document, cluster.clusterId)
-  const known = [...tried, ...verified, ...published]
+  const candidates = [...preferred, ...verified, ...published]
   const owners = settings.users.filter(({ type }) => type === 'CU')
   return {
     ...cluster,
     published,
-    credentials: owners.flatMap((user) => credentialFor([user], known) ?? []),
+    credentials: owners.flatMap((user) => credentialFor([user], candidates) ?? []),
   }
 }

@@ -21,18 +21,27 @@ import type { ClusterWithCredentials, KeySyncContext } from './clusters.js'
 export interface KeySyncScope {
   readonly from: readonly RegionName[]
   readonly to: readonly RegionName[]
-  /** Set if no person will confirm the plan. A key that repeats a label is then held back. */
+  /**
+   * Whether `--yes` was given, so that no person confirms the plan. A key whose label exists at its
+   * destination is then held back.
+   */
   readonly yes?: boolean | undefined
   /** The labels and references of the keys to leave out. */
   readonly except?: readonly string[] | undefined
 }
 
-/** What listing the keys has shown. Its Regions are those that had a cluster to compare. */
+/**
+ * The result of listing and comparing the keys. `from` and `to` have only the Regions that had a
+ * cluster to compare.
+ */
 export interface KeyComparison extends KeySyncScope {
   readonly listings: readonly KeyListing[]
   /** All gaps between those Regions, in whichever direction. */
   readonly gaps: readonly KeyGap[]
-  /** The gaps on the route. Those without a blocker are copied. */
+  /**
+   * The keys that a Region of `from` has, and one of `to` lacks. Those without a blocker are
+   * copied.
+   */
   readonly missing: readonly MissingKey[]
   /** The keys to share, including those that must be copied first. */
   readonly unshared: readonly UnsharedKey[]
@@ -40,50 +49,63 @@ export interface KeyComparison extends KeySyncScope {
   readonly unlisted: Findings
 }
 
-/** @throws {LockstepError} `LOGIN_REFUSED` if a cluster refuses its applications' user */
+/**
+ * Lists the keys in the Regions of `from` and `to`, and returns those to copy or to share.
+ * @throws {LockstepError} `LOGIN_REFUSED` if a cluster refuses its applications' user
+ */
 export async function compareInScope(
   { settings }: FamilyContext,
-  open: KeySyncContext,
+  context: KeySyncContext,
   { from, to, yes, except }: KeySyncScope,
 ): Promise<KeyComparison> {
   const unlisted = new Findings(null)
-  const nothing = { from: [], to: [], listings: [], gaps: [], missing: [], unshared: [], unlisted }
-  if (!open.hasKeyCommands) {
-    if (open.clusters.length > 1)
+  const emptyComparison = {
+    from: [],
+    to: [],
+    listings: [],
+    gaps: [],
+    missing: [],
+    unshared: [],
+    unlisted,
+  }
+  if (!context.hasKeyCommands) {
+    if (context.clusters.length > 1)
       unlisted.add(
         'unknown',
         'NOT_CHECKED',
         'CMU has no commands for keys',
         'Compare them yourself.',
       )
-    return nothing
+    return emptyComparison
   }
-  const sources = open.clusters.filter(({ region }) => from.includes(region))
-  const destinations = open.clusters.filter((cluster) => {
+  const sources = context.clusters.filter(({ region }) => from.includes(region))
+  const destinations = context.clusters.filter((cluster) => {
     const mayShare = settings.alternate && cluster.credentials.length > 1
     return to.includes(cluster.region) && sources.some((source) => source !== cluster || mayShare)
   })
-  if (destinations.length === 0) return nothing
+  if (destinations.length === 0) return emptyComparison
 
-  // The sources come first, so that a key is missing from one of them if they have it.
-  const involved = [...new Set([...sources, ...destinations])]
-  const listed = await settleAll(involved.map((one) => listKeys(settings, open, one, unlisted)))
-  const listings = listed.flat()
+  // The sources come first, so that a gap's `from` is a source whenever a source has the key.
+  const clusters = [...new Set([...sources, ...destinations])]
+  const listingsByCluster = await settleAll(
+    clusters.map((cluster) => listKeys(settings, context, cluster, unlisted)),
+  )
+  const listings = listingsByCluster.flat()
   const gaps = compareKeys(settings, listings).map((gap) =>
     gap.kind === 'missing' && isExcepted(gap.key, except)
       ? { ...gap, blocker: 'you have used --except' }
       : gap,
   )
-  const arriving = gaps.filter((gap) => to.includes(gap.to.region))
-  const missing = arriving
+  const destinationGaps = gaps.filter((gap) => to.includes(gap.to.region))
+  const missing = destinationGaps
     .filter((gap) => gap.kind === 'missing')
     .filter((gap) => from.includes(gap.from.region))
-    .map((gap) => (yes ? holdBackNamesake(gap) : gap))
+    .map((gap) => (yes ? holdBackDuplicateLabel(gap) : gap))
   const unshared = [
-    ...arriving
+    ...destinationGaps
       .filter((gap) => gap.kind === 'unshared')
       .filter((gap) => gap.sharedBy === 'sync' && !isExcepted(gap.key, except)),
-    ...missing.flatMap((gap) => shareAfterCopy(gap, listings)),
+    ...missing.flatMap((gap) => sharesNeededAfterCopy(gap, listings)),
   ]
   return {
     from: regionsOfClusters(sources),
@@ -118,24 +140,30 @@ export function requireExceptedExist(
   )
 }
 
-/** Leaves out the keys that a confirmed comparison didn't have, since no person has seen those. */
+/**
+ * Returns the latest comparison without the copies and shares that the confirmed one didn't have,
+ * since no person has seen those.
+ */
 export function narrowToConfirmed(confirmed: KeyComparison, latest: KeyComparison): KeyComparison {
-  const copies = new Map(confirmed.missing.map((one) => [gapIdOf(one), one]))
+  const copies = new Map(confirmed.missing.map((gap) => [gapIdOf(gap), gap]))
   const shares = new Set(confirmed.unshared.map(gapIdOf))
   return {
     ...latest,
-    missing: latest.missing.flatMap((one) => {
-      const planned = copies.get(gapIdOf(one))
-      if (planned === undefined) return []
-      const gap = { ...one, blocker: one.blocker ?? planned.blocker }
-      return planned.repeatsLabel ? gap : holdBackNamesake(gap)
+    missing: latest.missing.flatMap((gap) => {
+      const confirmedGap = copies.get(gapIdOf(gap))
+      if (confirmedGap === undefined) return []
+      const narrowedGap = { ...gap, blocker: gap.blocker ?? confirmedGap.blocker }
+      return confirmedGap.repeatsLabel ? narrowedGap : holdBackDuplicateLabel(narrowedGap)
     }),
-    unshared: latest.unshared.filter((one) => shares.has(gapIdOf(one))),
+    unshared: latest.unshared.filter((gap) => shares.has(gapIdOf(gap))),
   }
 }
 
-/** Applications find keys by label, so only a person may let a cluster have a label twice. */
-function holdBackNamesake(gap: MissingKey): MissingKey {
+/**
+ * Adds a blocker to a copy whose label exists at its destination. Applications find keys by label,
+ * so only a person may let a cluster have a label twice.
+ */
+function holdBackDuplicateLabel(gap: MissingKey): MissingKey {
   if (gap.blocker !== null || !gap.repeatsLabel) return gap
   return { ...gap, blocker: "the label wouldn't be unique there, which a person must confirm" }
 }
@@ -151,7 +179,7 @@ export function gapIdOf({ key, to }: Pick<MissingKey, 'key' | 'to'>): string {
  */
 async function listKeys(
   settings: FamilySettings,
-  open: KeySyncContext,
+  context: KeySyncContext,
   cluster: ClusterWithCredentials,
   unlisted: Findings,
 ): Promise<KeyListing[]> {
@@ -167,7 +195,7 @@ async function listKeys(
   for (const credential of cluster.credentials) {
     const { user } = credential
     const isInactive = settings.alternate && !credentialFor([user], cluster.published)
-    const keys = await catchExpected(open.guard.listKeys(cluster, credential))
+    const keys = await catchExpected(context.guard.listKeys(cluster, credential))
     if (!(keys instanceof LockstepError)) listings.push({ user, isInactive, cluster, keys })
     else if (keys.code !== 'LOGIN_REFUSED' || !isInactive) throw keys
     else addUnlisted([user], { needs: 'inactive-password' })
@@ -178,16 +206,16 @@ async function listKeys(
 }
 
 /**
- * Returns the gap that a copy will open, if the inactive user owns the key and hasn't shared it. The
- * standby may have made such keys while its applications still had that user.
+ * Returns the gap that a copy will open, if the inactive user owns the key and hasn't shared it.
+ * The standby may have made such keys while its applications still had that user.
  */
-function shareAfterCopy(
+function sharesNeededAfterCopy(
   { key, to, blocker }: MissingKey,
-  all: readonly KeyListing[],
+  listings: readonly KeyListing[],
 ): UnsharedKey[] {
-  const user = all.find(({ cluster, isInactive }) => cluster === to && !isInactive)?.user
-  const isInactiveOwner = all.some(
-    (one) => one.cluster === to && one.isInactive && isOwnedBy(key, one.user),
+  const user = listings.find(({ cluster, isInactive }) => cluster === to && !isInactive)?.user
+  const isInactiveOwner = listings.some(
+    (listing) => listing.cluster === to && listing.isInactive && isOwnedBy(key, listing.user),
   )
   if (blocker !== null || user === undefined || !isInactiveOwner || isPublic(key)) return []
   if (key.users.some(({ name }) => sameName(name, user.name))) return []

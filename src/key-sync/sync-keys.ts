@@ -1,4 +1,5 @@
-// The `keys sync` command: finds the keys that a family's clusters lack, asks once, and copies them.
+// The `keys sync` command: finds the keys that a family's clusters lack, asks once, and copies
+// them.
 
 import { groupBy } from '../core/collections.js'
 import {
@@ -45,11 +46,11 @@ import {
 } from './compare.js'
 import { KeyCopier, type KeyOutcome } from './copy-keys.js'
 
-/** What `keys sync` was asked to do. Each family takes those of the Regions that it has. */
+/** What `keys sync` was asked to do. Each family ignores the Regions that it doesn't have. */
 export interface KeySyncRequest extends KeySyncScope {
   /** The Regions to copy from. If it's empty, that is the first Region that isn't lost. */
   readonly from: readonly RegionName[]
-  /** The Regions to copy to. If it's empty, they are all that aren't skipped. */
+  /** The Regions to copy to. If it's empty, that is every Region that isn't skipped. */
   readonly to: readonly RegionName[]
   readonly dryRun: boolean
   /**
@@ -60,12 +61,14 @@ export interface KeySyncRequest extends KeySyncScope {
 }
 
 /**
- * A family's plan or result. It's `done` if `check` would find no gap between these Regions now. The
- * findings say what couldn't be compared, copied or shared, and which gaps are left.
+ * A family's plan or result. It's `done` if `check` would find no gap between these Regions now.
+ * The findings say what couldn't be compared, copied or shared, and which gaps are left.
  */
 export interface KeySyncResult extends CommandResult {
   readonly simulated: boolean
-  /** The Regions whose keys were compared. Both are empty if the family has none to copy from or to. */
+  /**
+   * The Regions whose keys were compared. Both are empty if the family has none to copy from or to.
+   */
   readonly from: readonly RegionName[]
   readonly to: readonly RegionName[]
   /** Every key that was missing, once for each cluster that lacked it, and then those to share. */
@@ -74,7 +77,10 @@ export interface KeySyncResult extends CommandResult {
   readonly counts: Readonly<Record<string, number | null>>
 }
 
-/** A key that a cluster lacked, or that had to be shared there. Clusters are written as `REGION/CLUSTER`. */
+/**
+ * A key that a cluster lacked, or that had to be shared there. Clusters are written as
+ * `REGION/CLUSTER`.
+ */
 export interface SyncedKey {
   readonly label: string
   readonly keyClass: string
@@ -88,71 +94,76 @@ export interface SyncedKey {
   readonly to: string
   /** The Region of `to`. */
   readonly region: RegionName
-  /** Null for a copy. Otherwise the user to share it with, and `from` is the same as `to`. */
+  /**
+   * The user to share the key with, or null for a copy. For a share, `from` is the same as `to`.
+   */
   readonly shareWith: string | null
-  /** It's `planned` as long as no command was sent for it. */
+  /** The outcome for this key. It's `planned` as long as no command was sent for it. */
   readonly result: KeyOutcome['result'] | 'planned' | 'held-back'
-  /** Why lockstep has held it back, or the utility's words about a failure. */
+  /** Why lockstep has held it back, or the utility's message about a failure. */
   readonly reason: string | null
 }
 
-const UNSENT = { result: 'planned', words: null } as const
+const UNSENT = { result: 'planned', failureText: null } as const
 
-/** The family of a sync, and how to get at its clusters. */
-interface SyncScope {
+/** The family of a sync, with a way to open its clusters. */
+interface FamilyToSync {
   readonly family: FamilyContext
   readonly skip: Skip
   /** The skipped or lost Regions and HSMs that would otherwise have got keys. */
   readonly skipped: readonly string[]
   /** Runs `work` while the clusters are open. */
-  withOpen<T>(work: (open: KeySyncContext) => Promise<T>): Promise<T>
+  withContext<T>(work: (context: KeySyncContext) => Promise<T>): Promise<T>
 }
 
 /** A family's keys to copy and to share. */
-export interface KeySyncPlan extends SyncScope, KeyComparison {
+export interface KeySyncPlan extends FamilyToSync, KeyComparison {
   readonly simulated: boolean
   readonly allRegions: RegionsByName
 }
 
 /**
  * Copies the keys that the families' users own to the running clusters that lack them. With
- * `alternate`, it also shares the inactive user's keys with the applications' user. It needs no admin, and
- * deletes nothing.
- * @throws {LockstepError} `USAGE` if no family has a Region of `from` or `to`, or if it's skipped, and
- *   `INTERRUPTED` before any copy
+ * `alternate`, it also shares the inactive user's keys with the applications' user. It needs no
+ * admin, and deletes nothing.
+ * @throws {LockstepError} `USAGE` if no family has a Region of `from` or `to`, or if it's skipped,
+ *   and `INTERRUPTED` before any copy
  */
 export async function syncKeys(
   families: Families,
   request: KeySyncRequest,
 ): Promise<(KeySyncResult | FailedResult)[]> {
   families.requireIncluded([...request.from, ...request.to])
-  const planned = await families.readEach((family, skip) => planForRequest(family, skip, request))
+  const planResults = await families.readEach((family, skip) =>
+    planForRequest(family, skip, request),
+  )
   throwIfInterrupted((families.opened[0] as FamilyContext).io.signal)
-  const plans = withoutErrors(planned.map(({ result }) => result))
-  if (plans.length === planned.length && plans.every(({ from }) => from.length === 0))
+  const plans = withoutErrors(planResults.map(({ result }) => result))
+  if (plans.length === planResults.length && plans.every(({ from }) => from.length === 0))
     throw new LockstepError(
       'USAGE',
       'found no two running clusters that CloudHSM CLI could copy between',
       'In --from and --to, name Regions that have HSMs, and are not lost. If lockstep uses CMU, install CloudHSM CLI, and set "utility: cloudhsm-cli" in lockstep.yaml.',
     )
 
-  const toCopy = plans.filter(hasWork)
-  if (toCopy.length > 0) requireExceptedExist(plans, request.except)
-  const summaries = toCopy.map((plan) => summarize(plan, 'planned'))
-  const isConfirmed = toCopy.length > 0 && (await request.confirm(summaries)) && !request.dryRun
-  const unconfirmed = request.dryRun ? 'planned' : 'declined'
+  const plansWithWork = plans.filter(hasWork)
+  if (plansWithWork.length > 0) requireExceptedExist(plans, request.except)
+  const summaries = plansWithWork.map((plan) => summarize(plan, 'planned'))
+  const isConfirmed =
+    plansWithWork.length > 0 && (await request.confirm(summaries)) && !request.dryRun
+  const unconfirmedOutcome = request.dryRun ? 'planned' : 'declined'
   const results = new Map(
     plans.map((plan) => [
       plan,
-      hasWork(plan) ? summarize(plan, unconfirmed) : conclude(plan, plan.gaps),
+      hasWork(plan) ? summarize(plan, unconfirmedOutcome) : conclude(plan, plan.gaps),
     ]),
   )
   if (isConfirmed)
     await families.changeEach(async (family) => {
-      const plan = toCopy.find((one) => one.family === family)
-      if (plan) results.set(plan, await runStages(plan))
+      const plan = plansWithWork.find((candidate) => candidate.family === family)
+      if (plan) results.set(plan, await applyKeySync(plan))
     })
-  return planned
+  return planResults
     .map(toCommandResult)
     .map((plan) => (plan instanceof FailedResult ? plan : (results.get(plan) as KeySyncResult)))
 }
@@ -162,77 +173,87 @@ export function isKeySynced({ result }: Pick<SyncedKey, 'result'>): boolean {
   return result === 'copied' || result === 'shared'
 }
 
-/** Asks about one family's plan, and carries it out. */
+/**
+ * Asks for confirmation of one family's plan, and applies it. It doesn't ask if there is no work.
+ */
 export async function confirmAndSync(
   plan: KeySyncPlan,
   confirm: (plan: KeySyncResult) => Promise<boolean>,
 ): Promise<KeySyncResult> {
   if (!hasWork(plan)) return conclude(plan, plan.gaps)
-  return (await confirm(summarize(plan, 'planned'))) ? runStages(plan) : summarize(plan, 'declined')
+  return (await confirm(summarize(plan, 'planned')))
+    ? applyKeySync(plan)
+    : summarize(plan, 'declined')
 }
 
+/** Resolves `--from` and `--to` for one family, and plans its sync. */
 async function planForRequest(
   family: FamilyContext,
-  given: Skip,
+  requestedSkip: Skip,
   request: KeySyncRequest,
 ): Promise<KeySyncPlan> {
   const { settings } = family
-  const { allRegions, skip } = await readFamily(family, given)
+  const { allRegions, skip } = await readFamily(family, requestedSkip)
   const lost = skip.lost.find((region) => [...request.from, ...request.to].includes(region))
   if (lost) {
     const message = `${settings.name} is failed over from ${lost}, so only a failback copies its keys`
     throw new LockstepError('USAGE', message, nextStep(family, allRegions, skip))
   }
   const included = includedRegions(settings, skip)
-  const first = settings.regions.filter((region) => !skip.lost.includes(region)).slice(0, 1)
-  const named = request.from.length > 0 ? request.from : first
-  if (named.some((region) => skip.regions.includes(region)))
+  const defaultSources = settings.regions
+    .filter((region) => !skip.lost.includes(region))
+    .slice(0, 1)
+  const sources = request.from.length > 0 ? request.from : defaultSources
+  if (sources.some((region) => skip.regions.includes(region)))
     throw new LockstepError('USAGE', "the source's Region is skipped, so name another in --from")
-  const from = included.filter((region) => named.includes(region))
+  const from = included.filter((region) => sources.includes(region))
   const to = included.filter((region) => request.to.length === 0 || request.to.includes(region))
   const names = from.length > 0 && to.length > 0 ? [...new Set([...from, ...to])] : []
   const skipped = [...(request.to.length === 0 ? skip.regions : []), ...skip.hsms]
   return planKeySync(
-    { family, skip, skipped, withOpen: (work) => withKeySyncContext(family, names, skip, work) },
+    { family, skip, skipped, withContext: (work) => withKeySyncContext(family, names, skip, work) },
     { ...request, from, to },
   )
 }
 
 /** Lists the keys of one family, and finds those to copy or to share. */
-export function planKeySync(scope: SyncScope, route: KeySyncScope): Promise<KeySyncPlan> {
-  return scope.withOpen(async (open) => {
-    const comparison = await compareInScope(scope.family, open, route)
-    const [first] = open.clusters
-    const simulated = first !== undefined && (await scope.family.aws.isSimulated(first))
-    return { ...scope, ...comparison, simulated, allRegions: open.allRegions }
+export function planKeySync(toSync: FamilyToSync, scope: KeySyncScope): Promise<KeySyncPlan> {
+  return toSync.withContext(async (context) => {
+    const comparison = await compareInScope(toSync.family, context, scope)
+    const [first] = context.clusters
+    const simulated = first !== undefined && (await toSync.family.aws.isSimulated(first))
+    return { ...toSync, ...comparison, simulated, allRegions: context.allRegions }
   })
 }
 
 function hasWork(plan: KeySyncPlan): boolean {
-  return copyable(plan).length > 0 || plan.unshared.length > 0
+  return copyableKeys(plan).length > 0 || plan.unshared.length > 0
 }
 
-function copyable({ missing }: KeySyncPlan): MissingKey[] {
+function copyableKeys({ missing }: KeySyncPlan): MissingKey[] {
   return missing.filter(({ blocker }) => blocker === null)
 }
 
-/** Compares again first, since passwords and keys may have changed while a person read the plan. */
-async function runStages(confirmed: KeySyncPlan): Promise<KeySyncResult> {
+/**
+ * Copies and shares the keys of a confirmed plan. It compares again first, since passwords and keys
+ * may have changed while a person read the plan.
+ */
+async function applyKeySync(confirmed: KeySyncPlan): Promise<KeySyncResult> {
   const { family } = confirmed
   const result = await catchExpected(
-    confirmed.withOpen(async (open) => {
-      const latest = await compareInScope(family, open, confirmed)
+    confirmed.withContext(async (context) => {
+      const latest = await compareInScope(family, context, confirmed)
       const plan = {
         ...confirmed,
         ...narrowToConfirmed(confirmed, latest),
-        allRegions: open.allRegions,
+        allRegions: context.allRegions,
       }
-      const copier = new KeyCopier(family, open)
-      await copier.copyAll(copyable(plan))
+      const copier = new KeyCopier(family, context)
+      await copier.copyAll(copyableKeys(plan))
       await copier.shareAll(plan.unshared)
       // A copy can close or open other gaps, so only a new comparison shows what is left.
       if (copier.errors.length === 0) {
-        const after = await catchExpected(compareInScope(family, open, confirmed))
+        const after = await catchExpected(compareInScope(family, context, confirmed))
         if (after instanceof LockstepError) copier.errors.push(after)
         else
           return conclude(
@@ -251,51 +272,64 @@ async function runStages(confirmed: KeySyncPlan): Promise<KeySyncResult> {
 
 /**
  * Returns the result of a sync that has nothing more to try.
- * @param gaps those that are left
+ * @param gaps the gaps that remain
  */
 function conclude(plan: KeySyncPlan, gaps: readonly KeyGap[], copier?: KeyCopier): KeySyncResult {
   const errors = copier?.errors ?? []
   const error = errors.find(({ code }) => code === 'IN_USE') ?? errors[0] ?? null
   const summary = summarize(plan, 'done', copier?.outcomes)
-  const left = new Findings(null)
-  const unfinished = reportUnfinished(left, [...copyable(plan), ...plan.unshared], copier?.outcomes)
+  const gapFindings = new Findings(null)
+  const unfinishedIds = reportUnfinished(
+    gapFindings,
+    [...copyableKeys(plan), ...plan.unshared],
+    copier?.outcomes,
+  )
   reportGaps(
-    left,
-    gaps.filter((gap) => !('key' in gap && unfinished.has(gapIdOf(gap)))),
+    gapFindings,
+    gaps.filter((gap) => !('key' in gap && unfinishedIds.has(gapIdOf(gap)))),
   )
   // The notes are left to `check`.
-  const findings = [...left.all, ...summary.findings].filter(({ severity }) => severity !== 'note')
+  const findings = [...gapFindings.all, ...summary.findings].filter(
+    ({ severity }) => severity !== 'note',
+  )
   const result = { ...summary, findings, error }
-  const next = stepAfter(plan, result, [...left.needs, ...plan.unlisted.needs])
+  const next = stepAfterSync(plan, result, [...gapFindings.needs, ...plan.unlisted.needs])
   return { ...result, outcome: outcomeOf(result), findings: withNextStep(findings, next), next }
 }
 
-/** Adds findings for the keys whose copy or share no listing has confirmed, and returns their subjects. */
+/**
+ * Adds findings for the keys whose copy or share no listing has confirmed, and returns the
+ * `gapIdOf` of each.
+ */
 function reportUnfinished(
   findings: Findings,
   work: readonly (MissingKey | UnsharedKey)[],
   outcomes?: KeyCopier['outcomes'],
 ): Set<string> {
-  const open = work
+  const unfinished = work
     .map((gap) => ({ gap, ...(outcomes?.get(gap) ?? UNSENT) }))
-    .filter((one) => !isKeySynced(one))
-  for (const alike of groupBy(
-    open,
-    (one) => `${groupOf(one.gap)} ${one.result} ${one.words}`,
+    .filter((entry) => !isKeySynced(entry))
+  for (const group of groupBy(
+    unfinished,
+    (entry) => `${groupOf(entry.gap)} ${entry.result} ${entry.failureText}`,
   ).values()) {
-    const [{ gap, result, words }] = alike
-    const keys = alike.map((one) => one.gap.key)
-    const what =
+    const [{ gap, result, failureText }] = group
+    const keys = group.map((entry) => entry.gap.key)
+    const action =
       gap.kind === 'missing'
         ? `copy ${pluralize(keys.length, 'key')} from ${formatCluster(gap.from)} to ${formatCluster(gap.to)}`
         : `share ${pluralize(keys.length, 'key')} with ${gap.user.name} on ${formatCluster(gap.to)}`
     const headline =
-      result === 'failed' ? `couldn't ${what}` : `didn't get to ${what}, or to confirm that`
-    const message = new Message(headline, keysDetail(keys), words !== null && new Quotation(words))
+      result === 'failed' ? `couldn't ${action}` : `didn't get to ${action}, or to confirm that`
+    const message = new Message(
+      headline,
+      keysDetail(keys),
+      failureText !== null && new Quotation(failureText),
+    )
     const { region } = gap.kind === 'missing' ? gap.from : gap.to
     findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: region })
   }
-  return new Set(open.map(({ gap }) => gapIdOf(gap)))
+  return new Set(unfinished.map(({ gap }) => gapIdOf(gap)))
 }
 
 function outcomeOf(result: KeySyncResult): Outcome {
@@ -305,23 +339,23 @@ function outcomeOf(result: KeySyncResult): Outcome {
   return error === null && findings.length === 0 ? 'done' : 'partial'
 }
 
-function stepAfter(
+function stepAfterSync(
   plan: KeySyncPlan,
   { error, keys, findings }: KeySyncResult,
   needs: RequiredChange[],
 ): Step | null {
   const { family, allRegions, skip } = plan
   // The family's own next step says how lockstep gets a password, unless it's the inactive user's.
-  const ofFamily = hasCode(error, 'LOGIN_REFUSED') ? nextStep(family, allRegions, skip) : null
-  if (ofFamily) return ofFamily
+  const familyStep = hasCode(error, 'LOGIN_REFUSED') ? nextStep(family, allRegions, skip) : null
+  if (familyStep) return familyStep
   if (error?.code === 'IN_USE') return error.remedy
   const lead = error?.code === 'INTERRUPTED' ? 'To' : 'When you have fixed that,'
-  const again = rerunStep(family.io, `${lead} copy the remaining keys`)
-  if (error !== null) return joinSteps(error.remedy, again)
+  const retryStep = rerunStep(family.io, `${lead} copy the remaining keys`)
+  if (error !== null) return joinSteps(error.remedy, retryStep)
   if (keys.some(({ result }) => result === 'failed'))
-    return joinSteps({ instruction: CHECK_KEY_USERS }, again)
-  const working = plan.unlisted.all.length > 0 ? [] : [...plan.from, ...plan.to]
-  const seen = new Map(working.map((region) => [region, { probe: 'accepted' } as const]))
+    return joinSteps({ instruction: CHECK_KEY_USERS }, retryStep)
+  const workingRegions = plan.unlisted.all.length > 0 ? [] : [...plan.from, ...plan.to]
+  const seen = new Map(workingRegions.map((region) => [region, { probe: 'accepted' } as const]))
   // A user whose keys couldn't be listed may be the reason for the other findings.
   const remedy = uncuredByChange([...plan.unlisted.all, ...findings])[0]?.remedy ?? null
   return nextStep(family, allRegions, skip, {
@@ -332,38 +366,41 @@ function stepAfter(
   })
 }
 
+/**
+ * Turns a plan, and the outcomes of its keys so far, into a result without an error or a next step.
+ */
 function summarize(
   { family, simulated, from, to, missing, unshared, unlisted, skipped, listings }: KeySyncPlan,
   outcome: Outcome,
   outcomes?: KeyCopier['outcomes'],
 ): KeySyncResult {
-  const keys = [...missing, ...unshared].map((one): SyncedKey => {
-    const { label, keyClass, reference, owner } = one.key
-    const isCopy = one.kind === 'missing'
-    const blocker = isCopy ? one.blocker : null
-    const { result, words } = outcomes?.get(one) ?? UNSENT
+  const keys = [...missing, ...unshared].map((gap): SyncedKey => {
+    const { label, keyClass, reference, owner } = gap.key
+    const isCopy = gap.kind === 'missing'
+    const blocker = isCopy ? gap.blocker : null
+    const { result, failureText } = outcomes?.get(gap) ?? UNSENT
     return {
       label,
       keyClass,
       reference,
       owner,
-      sharedUsers: userNamesOf(one.key).filter((name) => name !== owner),
-      repeatsLabel: isCopy && one.repeatsLabel,
-      from: formatCluster(isCopy ? one.from : one.to),
-      to: formatCluster(one.to),
-      region: one.to.region,
-      shareWith: isCopy ? null : one.user.name,
+      sharedUsers: userNamesOf(gap.key).filter((name) => name !== owner),
+      repeatsLabel: isCopy && gap.repeatsLabel,
+      from: formatCluster(isCopy ? gap.from : gap.to),
+      to: formatCluster(gap.to),
+      region: gap.to.region,
+      shareWith: isCopy ? null : gap.user.name,
       result: blocker ? 'held-back' : result,
-      reason: blocker ?? words,
+      reason: blocker ?? failureText,
     }
   })
   const { name } = family.settings
-  const unseen = new Findings(null)
+  const skipFindings = new Findings(null)
   if (skipped.length > 0 && from.length > 0) {
     const message = `${formatList(skipped)} may still lack keys, since lockstep leaves out what is skipped or lost`
-    unseen.add('unknown', 'NOT_CHECKED', message, 'Sync again when nothing is left out.')
+    skipFindings.add('unknown', 'NOT_CHECKED', message, 'Sync again when nothing is left out.')
   }
-  const findings = [...unlisted.all, ...unseen.all]
+  const findings = [...unlisted.all, ...skipFindings.all]
   const changed = keys.some(({ result }) => result !== 'planned' && result !== 'held-back')
   const counts = Object.fromEntries(
     [...from, ...to].map((region) => [region, countKeys(family.settings, listings, region)]),

@@ -36,7 +36,7 @@ const SHOWN_LINES = 20
  * given.
  */
 export interface PasswordRequest {
-  /** Required if several users rotate together, unless they alternate. */
+  /** The user's name. It's required if several users rotate together, unless they alternate. */
   readonly user?: string | undefined
   readonly region?: string | undefined
   readonly generation?: string | undefined
@@ -45,7 +45,7 @@ export interface PasswordRequest {
    * `user` names `second-admin`.
    */
   readonly admin?: boolean | undefined
-  /** With `admin`, get the password that applied at this time, in milliseconds since 1970. */
+  /** The time whose password to get, in milliseconds since 1970. It applies only with `admin`. */
   readonly at?: number | undefined
 }
 
@@ -71,16 +71,17 @@ export interface PasswordSink {
  */
 export async function getPassword(
   family: FamilyContext,
-  asked: PasswordRequest,
+  originalRequest: PasswordRequest,
   env = process.env,
 ): Promise<StoredCredential> {
-  if (asked.admin) return getAdminPassword(requireAdmins(family), asked)
+  if (originalRequest.admin) return getAdminPassword(requireAdmins(family), originalRequest)
   const { settings } = family
-  const request = withHookDefaults(asked, settings.name, env)
+  const request = withHookDefaults(originalRequest, settings.name, env)
   const users = chooseUsers(settings, request.user)
   const region = chooseRegion(settings, request.region)
-  // A hook's run has checked the account, and starting applications must need as little as possible.
-  const isForOwnHook = request !== asked
+  // The run that calls a hook has checked the account already, and a hook that starts applications
+  // should depend on as few AWS calls as possible.
+  const isForOwnHook = request !== originalRequest
   if (!isForOwnHook) await checkAccount(family, region)
   let generation = await readGeneration(family, region, request.generation)
   if (generation === undefined && request.generation !== undefined) {
@@ -90,10 +91,10 @@ export async function getPassword(
   }
   const credential = credentialsOf(settings, generation).find(({ user }) => users.includes(user))
   if (generation && credential) return { ...credential, region, generation: generation.id }
-  const which = request.generation === undefined ? 'has no password yet' : 'has no such password'
+  const problem = request.generation === undefined ? 'has no password yet' : 'has no such password'
   throw new LockstepError(
     'PASSWORD_UNKNOWN',
-    `the state in ${region} ${which} for ${formatList(
+    `the state in ${region} ${problem} for ${formatList(
       users.map(({ name }) => name),
       'or',
     )}`,
@@ -213,7 +214,10 @@ function withHookDefaults(
   }
 }
 
-/** A password may be needed most while CloudHSM's API is down, so that causes only a warning. */
+/**
+ * Checks that this AWS account has the family's clusters. If CloudHSM's API doesn't answer, it only
+ * warns, since a password may be needed most at such a time.
+ */
 async function checkAccount(family: FamilyContext, region: RegionName): Promise<void> {
   const error = await catchExpected(requireOwnAccount(family, region))
   if (error === undefined) return
@@ -224,12 +228,13 @@ async function checkAccount(family: FamilyContext, region: RegionName): Promise<
   })
 }
 
-function chooseRegion(settings: FamilySettings, typed: string | undefined): RegionName {
-  const region = settings.regions.find((name) => !typed || name === typed)
+/** Returns the Region of that name or, without a name, the family's first Region. */
+function chooseRegion(settings: FamilySettings, requestedName: string | undefined): RegionName {
+  const region = settings.regions.find((name) => !requestedName || name === requestedName)
   if (region === undefined) {
     throw new LockstepError(
       'USAGE',
-      `${typed} isn't a Region of ${settings.name}`,
+      `${requestedName} isn't a Region of ${settings.name}`,
       `Its Regions are ${formatList(settings.regions)}.`,
     )
   }
@@ -240,10 +245,13 @@ function chooseRegion(settings: FamilySettings, typed: string | undefined): Regi
  * Returns the user whose password to get. With `alternate` and no `--user`, it returns both users,
  * since a generation has a password for only one of them.
  */
-function chooseUsers(settings: FamilySettings, typed: string | undefined): readonly HsmUserRef[] {
+function chooseUsers(
+  settings: FamilySettings,
+  requestedName: string | undefined,
+): readonly HsmUserRef[] {
   const { name, users, alternate } = settings
-  if (typed === undefined && (alternate || users.length === 1)) return users
-  const user = users.find((candidate) => sameName(candidate.name, userName(typed ?? '')))
+  if (requestedName === undefined && (alternate || users.length === 1)) return users
+  const user = users.find((candidate) => sameName(candidate.name, userName(requestedName ?? '')))
   if (user !== undefined) return [user]
   throw new LockstepError(
     'USAGE',
@@ -252,6 +260,10 @@ function chooseUsers(settings: FamilySettings, typed: string | undefined): reado
   )
 }
 
+/**
+ * Reads a generation from a Region's state. Without an ID, it reads the one that was last
+ * published, and warns if a change is unfinished there.
+ */
 async function readGeneration(
   family: FamilyContext,
   region: RegionName,

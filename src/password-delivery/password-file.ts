@@ -7,11 +7,12 @@ import { fileError, requireReplaceable, writeFileAtomically } from '../core/os/f
 import { shellQuote } from '../core/text/format.js'
 import type { Secret } from '../core/text/secret.js'
 
-const PRIVATE = 0o600
+const PRIVATE_MODE = 0o600
 
 /**
- * Writes a password to a new file with mode 0600, and renames that into place. It replaces only such a
- * file of this account's, because whoever reads any other file would be locked out.
+ * Writes a password to a new file with mode 0600, and renames that into place. It replaces an
+ * existing file only if that has the same mode and owner, because the readers of any other file
+ * would lose their access.
  * @param path an absolute path
  * @throws {LockstepError} `FILE_UNUSABLE`, and then nothing has changed
  */
@@ -21,13 +22,16 @@ export async function writePasswordFile(path: string, password: Secret): Promise
     await realpath(dirname(path))
     await requireTrustedLinks(dirname(path))
     await requirePrivateOrNew(path)
-    await writeFileAtomically(path, password.reveal(), { mode: PRIVATE })
+    await writeFileAtomically(path, password.reveal(), { mode: PRIVATE_MODE })
   } catch (error) {
     throw fileError(error, 'write', path)
   }
 }
 
-/** Another account's link could lead to any folder, in which lockstep would then replace a file. */
+/**
+ * Throws unless every symbolic link in a folder's path belongs to this account or to root. Another
+ * account's link could lead to any folder, in which lockstep would then replace a file.
+ */
 async function requireTrustedLinks(folder: string): Promise<void> {
   let path = ''
   for (const name of folder.split('/').filter(Boolean)) {
@@ -47,7 +51,8 @@ async function requireTrustedLinks(folder: string): Promise<void> {
 
 async function requirePrivateOrNew(path: string): Promise<void> {
   const old = await requireReplaceable(path)
-  if (old === null || (old.uid === process.geteuid?.() && (old.mode & 0o777) === PRIVATE)) return
+  if (old === null || (old.uid === process.geteuid?.() && (old.mode & 0o777) === PRIVATE_MODE))
+    return
   const sink = shellQuote(`command:install -m 640 -g app /dev/stdin ${shellQuote(path)}`)
   throw new LockstepError(
     'FILE_UNUSABLE',

@@ -1,3 +1,5 @@
+// The `history` command: lists a family's past changes from its states.
+
 import { type LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import type { Skip } from '../core/model/skip.js'
@@ -8,7 +10,7 @@ import { readStatus } from './status-report.js'
 /** The result of the `history` command. */
 export interface HistoryReport {
   readonly family: string
-  /** Newest first. */
+  /** The entries, newest first. */
   readonly history: readonly HistoryEntry[]
   /** The Regions whose states it doesn't cover. One that is `unknown` has an `error`. */
   readonly leftOut: readonly {
@@ -20,7 +22,8 @@ export interface HistoryReport {
 
 /**
  * Reads a family's history from its Regions' states. It connects to no HSM.
- * @throws {LockstepError} `USAGE` for a wrong `skip`, `INTERRUPTED`, or a Region's error if none can be read
+ * @throws {LockstepError} `USAGE` for a wrong `skip`, `INTERRUPTED`, or a Region's error if none
+ *   can be read
  */
 export async function readHistory(family: FamilyContext, skip?: Skip): Promise<HistoryReport> {
   const { history, regions } = await readStatus(family, skip)
@@ -28,7 +31,7 @@ export async function readHistory(family: FamilyContext, skip?: Skip): Promise<H
   const leftOut = regions.flatMap(({ region, state, error }) =>
     state === 'lost' || state === 'skipped' || state === 'unknown' ? { region, state, error } : [],
   )
-  const error = leftOut.find((one) => one.error)?.error
+  const error = leftOut.find((region) => region.error)?.error
   if (error && leftOut.length === regions.length) throw error
   return { family: family.settings.name, history, leftOut }
 }

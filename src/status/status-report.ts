@@ -1,3 +1,5 @@
+// The `status` command: reports what the states and secrets say, without connecting to an HSM.
+
 import {
   catchExpected,
   hasCode,
@@ -32,20 +34,20 @@ export interface StatusReport {
  * Reads the status of several families. A mistake in one of them doesn't hide the others.
  * @throws {LockstepError} `INTERRUPTED`, or the first error if no family can be read
  */
-export async function readStatusReport(chosen: Families): Promise<StatusReport> {
+export async function readStatusReport(families: Families): Promise<StatusReport> {
   let simulated = false
-  const ends = await chosen.readEach(async (family, skip) => {
+  const outcomes = await families.readEach(async (family, skip) => {
     const status = await readStatus(family, skip)
     throwIfInterrupted(family.io.signal)
     if ((await catchExpected(family.aws.isSimulated(family.settings.members[0]))) === true)
       simulated = true
     return status
   })
-  const families = withoutErrors(ends.map(({ result }) => result))
-  const errors = ends.flatMap(({ result }) => (result instanceof LockstepError ? result : []))
+  const statuses = withoutErrors(outcomes.map(({ result }) => result))
+  const errors = outcomes.flatMap(({ result }) => (result instanceof LockstepError ? result : []))
   const interruption = errors.find((error) => hasCode(error, 'INTERRUPTED'))
-  if (interruption || families.length === 0) throw interruption ?? errors[0]
-  return { readAt: new Date().toISOString(), simulated, families, errors }
+  if (interruption || statuses.length === 0) throw interruption ?? errors[0]
+  return { readAt: new Date().toISOString(), simulated, families: statuses, errors }
 }
 
 /**
@@ -57,8 +59,8 @@ export async function readStatusReport(chosen: Families): Promise<StatusReport> 
  */
 export async function readStatus(
   family: FamilyContext,
-  given = Skip.NOTHING,
+  requestedSkip = Skip.NOTHING,
 ): Promise<StatusWithStep> {
-  const { allRegions, skip } = await readFamily(family, given)
+  const { allRegions, skip } = await readFamily(family, requestedSkip)
   return { ...computeStatus(family, allRegions, skip), next: nextStep(family, allRegions, skip) }
 }

@@ -25,9 +25,12 @@ import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/
 import { requireAdmin } from '../hsm/users/listed-users.js'
 import type { ClonesContext } from './clones.js'
 
-/** The flags of the `users` commands that override the admin of lockstep.yaml, or the admin's password. */
+/**
+ * The flags of the `users` commands that override the admin of lockstep.yaml, or the admin's
+ * password.
+ */
 export interface AdminOptions {
-  /** Defaults to the family's admin or, without a family, to the user named `admin`. */
+  /** The admin to log in as. Defaults to the family's admin or, without a family, to `admin`. */
   readonly admin?: HsmUserRef | undefined
   /**
    * The sources from `--admin-password`. By default, lockstep.yaml's admin gets its password as
@@ -37,8 +40,8 @@ export interface AdminOptions {
 }
 
 /**
- * Says which admin acts on each cluster of one `users` command, and passes that on to `logInAdmin`.
- * The methods throw `LockstepError`.
+ * Chooses the admin who acts on each cluster of one `users` command, and logs that admin in. The
+ * methods throw `LockstepError`.
  */
 export class ActingAdmins {
   readonly #scope: AdminScope
@@ -63,14 +66,16 @@ export class ActingAdmins {
       init: family?.command('init'),
     })
     // `admin-state` doesn't apply if `--admin` names another admin than the family's.
-    const isOwnAdmin = clusters.every(({ clusterId, admin }) =>
+    const isFamilyAdmin = clusters.every(({ clusterId, admin }) =>
       sameUser(admin, adminOf(family, clusterId)),
     )
-    const admins = family && isOwnAdmin ? family.admins : null
+    const admins = family && isFamilyAdmin ? family.admins : null
     this.#scope = { ...clones, adminPasswords, admins, retry: false }
   }
 
-  /** Returns a target's cluster, with the AWS identity that listed it and the admin to use there. */
+  /**
+   * Returns a target's cluster, with the AWS identity that listed it and the admin to use there.
+   */
   clusterOf({ clusterId, region }: Pick<Target, 'clusterId' | 'region'>): AdminLoginCluster {
     const { clusters, family } = this.clones
     const listed = clusters.find((cluster) => cluster.clusterId === clusterId)
@@ -83,7 +88,10 @@ export class ActingAdmins {
     return { clusterId, region, ...identity, admin, adminPassword, state, targets }
   }
 
-  /** @throws {LockstepError} `USER_NOT_ROTATABLE` for AWS's own users, and for the acting admin */
+  /**
+   * Checks that this user is one that a `users` command may change.
+   * @throws {LockstepError} `USER_NOT_ROTATABLE` for AWS's own users, and for the acting admin
+   */
   requireOrdinaryUser(user: HsmUserRef, listings: readonly UserListing[]): void {
     if (isReservedUser(user))
       throw new LockstepError('USER_NOT_ROTATABLE', `AWS manages ${user.name}`)
@@ -151,7 +159,7 @@ export class ActingAdmins {
       await state.requireWritable()
       this.#states.set(region, state)
     }
-    for (const [target] of byCluster(targets))
+    for (const [target] of groupByCluster(targets))
       await requireAdminAllowed(this.#scope, this.clusterOf(target))
   }
 
@@ -161,21 +169,24 @@ export class ActingAdmins {
     return readAdminPasswords(this.#scope, cluster, await readAdminState(this.#scope, cluster))
   }
 
-  /** Logs in on targets that `requireCanChangeUsers` has allowed, and stops at the first refusal. */
-  async logIn(session: HsmSession, allowed: readonly Target[]): Promise<void> {
-    for (const targets of byCluster(allowed))
+  /**
+   * Logs the admins in, and stops at the first refusal.
+   * @param allowedTargets targets that have passed `requireCanChangeUsers`
+   */
+  async logIn(session: HsmSession, allowedTargets: readonly Target[]): Promise<void> {
+    for (const targets of groupByCluster(allowedTargets))
       await logInAdmin(this.#scope, session, this.clusterOf(targets[0]), targets)
   }
 
-  /** Lets a person type the admins' passwords again, after a typo. */
+  /** Forgets the admins' passwords, so that a person can type them again after a typo. */
   forgetPasswords(): void {
     this.#scope.adminPasswords.forget()
   }
 
   /**
-   * If this user is an admin whose password was just set and verified on a target, lets other
-   * commands try that admin's stored password again. If the state can't be written, they still
-   * ask for `--retry`.
+   * Clears the recorded refusal of an admin whose password was just set and verified on a target,
+   * so that other commands try that admin's stored password again. If the state can't be written,
+   * they still ask for `--retry`. It does nothing for a crypto user.
    */
   async forgetRefusalOf(user: HsmUserRef, target: Target): Promise<void> {
     if (user.type === 'CU') return
@@ -184,6 +195,6 @@ export class ActingAdmins {
   }
 }
 
-function byCluster(targets: readonly Target[]): Iterable<readonly [Target, ...Target[]]> {
+function groupByCluster(targets: readonly Target[]): Iterable<readonly [Target, ...Target[]]> {
   return groupBy(targets, ({ clusterId }) => clusterId).values()
 }

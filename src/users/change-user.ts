@@ -29,15 +29,15 @@ import { ActingAdmins, type AdminOptions } from './acting-admins.js'
 import type { ClonesContext } from './clones.js'
 import { guardAgainstLockout } from './lockout-risk.js'
 
-/** What the operator is shown and asked to confirm. */
+/** The plan of a change to one user, which the operator is shown and asked to confirm. */
 export interface UserPlan {
   /** AWS's command, such as `syncUser`. */
   readonly command: string
-  /** The user's row. In a sync, it's that of `from`. */
+  /** The user as the utility lists it. In a sync, this is the row that `from` lists. */
   readonly user: HsmUser
   /** The source of a sync. */
   readonly from?: Target
-  /** `keep` means that the target gets no write. */
+  /** The targets, with what happens on each. `keep` means that a target gets no write. */
   readonly to: readonly {
     readonly target: Target
     readonly action: 'create' | 'overwrite' | 'keep'
@@ -51,7 +51,7 @@ export interface UserPlan {
   /** The AWS account of the first target, or null if STS didn't say. */
   readonly account: string | null
   readonly simulated: boolean
-  /** Whether a lockstep.yaml was at hand, to check that no family rotates this user. */
+  /** Whether there was a lockstep.yaml with which to check that no family rotates this user. */
   readonly hasSettings: boolean
   readonly notes: readonly string[]
 }
@@ -63,15 +63,15 @@ export interface UserPlan {
  * - `verified`: the utility reported success, and a login with the password succeeded
  * - `accepted`: the write was refused because the user is logged in, but that login succeeded
  */
-type Sent = Record<TargetId, 'unknown' | 'confirmed' | 'verified' | 'accepted'>
+type WriteStatuses = Record<TargetId, 'unknown' | 'confirmed' | 'verified' | 'accepted'>
 
 /** The result of a change. If an error occurs before the first write, it's thrown instead. */
 export interface UserResult extends ResultSummary, Pick<CommandResult, 'next'> {
   readonly plan: UserPlan
-  readonly sent: Sent
+  readonly sent: WriteStatuses
 }
 
-/** What every command that changes a user is given. */
+/** The options of every command that changes a user. */
 export interface UserRequest extends AdminOptions {
   readonly dryRun?: boolean
   /** Shows the plan, and returns whether to carry it out. In a dry run, the answer is ignored. */
@@ -81,27 +81,35 @@ export interface UserRequest extends AdminOptions {
 /** A command's plan, with the means to carry it out. */
 export interface UserChange {
   readonly plan: UserPlan
-  /** It reaches all targets, and nobody is logged in yet. */
+  /** A session that reaches all targets, and in which no user is logged in yet. */
   readonly session: HsmSession
-  /** Runs once after the plan is confirmed, before the admin's login. */
-  prepare(): Promise<Writer>
+  /**
+   * Returns the function that changes one target. It's called once, after the plan is confirmed and
+   * before the admin logs in.
+   */
+  prepare(): Promise<UserWriter>
 }
 
 /** Changes one target, and throws unless that has succeeded. */
-export type Writer = (write: Write) => Promise<void>
+export type UserWriter = (write: UserWrite) => Promise<void>
 
 /** One write to one target, on which the admin is logged in. */
-export interface Write {
+export interface UserWrite {
   readonly target: Target
   readonly session: HsmSession
   readonly admins: ActingAdmins
-  /** For the session's method. They mark the target as `unknown` just before the write is sent. */
+  /**
+   * The options to pass to the session's write method. They mark the target as `unknown` just
+   * before the write is sent.
+   */
   readonly options: WriteOptions
-  readonly sent: Sent
+  /** The status of each write so far. The writer updates the entry of its target. */
+  readonly sent: WriteStatuses
 }
 
 /**
- * Plans a change, asks, and changes one target after another. It stops at the first failure.
+ * Plans a change, asks for confirmation, and changes one target after another. It stops at the
+ * first failure.
  *
  * It takes no lease, and doesn't record a write that got no answer. Such a write could overwrite
  * the user's first rotation, unless that waits until `response-timeout` has passed.
@@ -125,32 +133,32 @@ export async function changeUser(
       return { outcome, error: null, changed: false, plan, sent: {}, next: null }
     }
     const write = await prepare()
-    const written = writtenTargets(plan)
+    const targetsToWrite = writtenTargets(plan)
 
     const session = await withReprompt(io, async (typo) => {
       if (typo) admins.forgetPasswords()
       // After a typo, the admin may still be logged in on some HSMs.
       await sessions.close()
-      const targets = [plan.from ?? [], written].flat()
+      const targets = [plan.from ?? [], targetsToWrite].flat()
       for (const target of targets) await admins.readPasswords(target)
       io.report({ type: 'phase-started', phase: 'prepare' })
       // Plan again, because the confirmation and the password prompts may have taken hours.
-      const now = await planChange(sessions, admins)
-      requireSamePlan(clones, plan, now.plan)
-      guardAgainstLockout(io, now.session)
-      await admins.logIn(now.session, targets)
-      return now.session
+      const latest = await planChange(sessions, admins)
+      requireSamePlan(clones, plan, latest.plan)
+      guardAgainstLockout(io, latest.session)
+      await admins.logIn(latest.session, targets)
+      return latest.session
     })
 
     io.report({ type: 'phase-started', phase: 'set' })
-    const sent: Sent = {}
-    for (const [index, target] of written.entries()) {
+    const sent: WriteStatuses = {}
+    for (const [index, target] of targetsToWrite.entries()) {
       const options = writeOptions(clones, plan.user, target, sent)
       const error = await catchExpected(write({ target, session, admins, options, sent }))
       if (!error) continue
       if (Object.keys(sent).length === 0) throw error
-      const left = written.slice(index).map(({ id }) => id)
-      const next = stepAfterFailedWrite(io, plan.user, error, left)
+      const remainingIds = targetsToWrite.slice(index).map(({ id }) => id)
+      const next = stepAfterFailedWrite(io, plan.user, error, remainingIds)
       return { outcome: 'partial', error, changed: true, plan, sent, next }
     }
     return { outcome: 'done', error: null, changed: true, plan, sent, next: null }
@@ -171,15 +179,15 @@ export function unconfirmedError(
   answer: Exclude<UtilityResult, { kind: 'done' }>,
 ): LockstepError {
   const where = formatTarget(target)
-  const words = new Quotation(answer.text)
+  const quotation = new Quotation(answer.text)
   if (isRefusedAsLoggedIn(answer))
     return new LockstepError(
       'USER_LOGGED_IN',
-      new Message(`${name} is logged in on ${where}`, words),
+      new Message(`${name} is logged in on ${where}`, quotation),
     )
   return new LockstepError(
     'WRITE_FAILED',
-    new Message(`${where} didn't confirm the change of ${name}`, words),
+    new Message(`${where} didn't confirm the change of ${name}`, quotation),
   )
 }
 
@@ -197,8 +205,9 @@ export async function collectPlanFacts(
   }
 }
 
-function requireSamePlan({ io }: ClonesContext, confirmed: UserPlan, now: UserPlan): void {
-  const [before, after] = [confirmed, now].map(({ user, from, to }) => [
+/** Throws `IN_USE` if the user or the targets differ from those of the confirmed plan. */
+function requireSamePlan({ io }: ClonesContext, confirmed: UserPlan, latest: UserPlan): void {
+  const [before, after] = [confirmed, latest].map(({ user, from, to }) => [
     [formatUser(user), user.userId],
     from,
     to,
@@ -212,7 +221,7 @@ function writeOptions(
   { io }: ClonesContext,
   user: HsmUserRef,
   target: Target,
-  sent: Sent,
+  sent: WriteStatuses,
 ): WriteOptions {
   return {
     async beforeSend(command) {

@@ -1,3 +1,5 @@
+// Opens the clusters that a `users` command works on, and lists their users.
+
 import pLimit from 'p-limit'
 import { getOrCreate } from '../core/collections.js'
 import type { FamilyCommandName, FlagsOf } from '../core/errors/command.js'
@@ -30,7 +32,7 @@ import { type HostConfig, readHostConfig } from '../hsm/client-config/host-confi
 import { chooseUtility } from '../hsm/client-config/installation.js'
 import { openClient } from '../hsm/open-client.js'
 
-const UTILITIES_AT_ONCE = 8
+const MAX_CONCURRENT_SESSIONS = 8
 
 /** The clusters that a `users` command works on, with the utility that reaches them. */
 export interface ClonesContext extends CommandScope {
@@ -46,18 +48,18 @@ export interface ClonesContext extends CommandScope {
   readonly host: HostConfig
   /** The clusters that have HSMs. The source comes first. */
   readonly clusters: readonly [Cluster, ...Cluster[]]
-  /** They leave out the HSMs that are skipped, or aren't ACTIVE. */
+  /** The targets of those clusters, without the HSMs that are skipped or aren't ACTIVE. */
   readonly targets: readonly Target[]
   /** The clusters that are cold, or in a skipped Region. */
   readonly omitted: readonly ClusterId[]
   /**
-   * Returns a function that gives a user's password for a target. A secret's name is looked up in that
-   * target's Region, and any other source is read only once.
+   * Returns a function that gives a user's password for a target. A secret's name is looked up in
+   * that target's Region, and any other source is read only once.
    */
   passwordsFrom(source: PasswordSource, which: WhichPassword): PasswordProvider
 }
 
-/** Gives the password to try or to set on a target. */
+/** Returns the password to try or to set on a target. */
 export type PasswordProvider = (target: Target) => Promise<Secret>
 
 interface ClonesOptions {
@@ -89,8 +91,8 @@ export async function openClones(
   const host = await readHostConfig(client.utility, family?.settings)
   const targets = clusters.flatMap((cluster) => activeTargets(client.utility, cluster, skip))
   const families = [family, ...otherFamilies]
-    .flatMap((each) => [each, each?.admins ?? null])
-    .filter((each) => each !== null)
+    .flatMap((context) => [context, context?.admins ?? null])
+    .filter((context) => context !== null)
 
   function command<Name extends FamilyCommandName>(
     name: Name,
@@ -111,8 +113,8 @@ export async function openClones(
   function passwordsFrom(source: PasswordSource, which: WhichPassword): PasswordProvider {
     const passwords = new Map<Cluster, Promise<Secret>>()
     return ({ clusterId }) => {
-      const own = clusters.find((one) => one.clusterId === clusterId)
-      const cluster = own && isSecretName(source) ? own : clusters[0]
+      const targetCluster = clusters.find((candidate) => candidate.clusterId === clusterId)
+      const cluster = targetCluster && isSecretName(source) ? targetCluster : clusters[0]
       return getOrCreate(passwords, cluster, () => read(source, which, cluster))
     }
   }
@@ -144,7 +146,7 @@ export async function listEachTarget(
   clones: ClonesContext,
 ): Promise<{ listings: UserListing[]; errors: LockstepError[] }> {
   const { client, io, targets, clusters, skip } = clones
-  const inactive = clusters.flatMap((cluster) =>
+  const inactiveErrors = clusters.flatMap((cluster) =>
     inactiveHsms(cluster, skip).map((hsm) => inactiveHsmError(cluster, hsm)),
   )
   const results = await forEachTarget(clones, targets, async (target) => ({
@@ -152,7 +154,7 @@ export async function listEachTarget(
     users: await readUsers(client, target, io.signal),
   }))
   const listings = withoutErrors(results)
-  const errors = [...results.filter((result) => result instanceof LockstepError), ...inactive]
+  const errors = [...results.filter((result) => result instanceof LockstepError), ...inactiveErrors]
   if (listings.length === 0 && errors[0]) throw errors[0]
   return { listings, errors }
 }
@@ -166,7 +168,7 @@ export async function forEachTarget<T>(
   targets: readonly Target[],
   work: (target: Target) => Promise<T>,
 ): Promise<(T | LockstepError)[]> {
-  const results = await pLimit(UTILITIES_AT_ONCE).map(targets, (target) =>
+  const results = await pLimit(MAX_CONCURRENT_SESSIONS).map(targets, (target) =>
     catchExpected(work(target)),
   )
   throwIfInterrupted(io.signal)

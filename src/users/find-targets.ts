@@ -24,17 +24,17 @@ export function findTargets(clones: ClonesContext, name: string): Target[] {
   const { target, hasServerIds } = capabilitiesOf(utility)
   if (hasServerIds && /^\d{1,4}$/.test(name)) return [findServer(clones, Number(name))]
   const place = parseClusterRef(name)?.clusterId ?? name
-  const found = targets.filter(
+  const matches = targets.filter(
     ({ id, clusterId, region, hsms }) =>
-      [region, clusterId, id].some((one) => one === place) ||
+      [region, clusterId, id].some((alias) => alias === place) ||
       (target === 'HSM' && hsms.some((hsm) => hasAddress(hsm, name))),
   )
-  if (found.length > 0) return found
-  const shown = looksLikeLocation(name) ? name : 'that place'
+  if (matches.length > 0) return matches
+  const shownName = looksLikeLocation(name) ? name : 'that place'
   const places = new Set([...targets.map(({ region }) => region), ...targets.map(({ id }) => id)])
   throw new LockstepError(
     'USAGE',
-    `can't find ${shown} among these ${target}s`,
+    `can't find ${shownName} among these ${target}s`,
     `Name one of these: ${formatList([...places], 'or')}.`,
   )
 }
@@ -68,7 +68,7 @@ function findServer({ utility, host, targets, command }: ClonesContext, serverId
 export function requireUser(listings: readonly UserListing[], user: HsmUserRef): HsmUser {
   const [row] = listings.flatMap(({ users }) => findUser(users, user) ?? [])
   if (row !== undefined) return row
-  throw notFound(listings, user)
+  throw userNotFoundError(listings, user)
 }
 
 /**
@@ -90,10 +90,13 @@ export function findSyncSource(
       'Copy the user from another cluster.',
     )
   }
-  throw notFound(listings, user).withRemedy(FROM_REMEDY)
+  throw userNotFoundError(listings, user).withRemedy(FROM_REMEDY)
 }
 
-function notFound(listings: readonly UserListing[], user: HsmUserRef | number): LockstepError {
+function userNotFoundError(
+  listings: readonly UserListing[],
+  user: HsmUserRef | number,
+): LockstepError {
   const searched = formatList(targetIdsOf(listings))
   if (typeof user === 'number')
     return new LockstepError(

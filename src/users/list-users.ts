@@ -11,7 +11,7 @@ import { chooseUserSteps } from './managed-users.js'
 
 /** The users of cloned clusters. No listing shows passwords, so those aren't compared. */
 export interface UserReport {
-  /** CloudHSM CLI gives one listing for each cluster, and CMU one for each HSM. */
+  /** The users of each target. That is a cluster with CloudHSM CLI, and an HSM with CMU. */
   readonly listings: readonly (HsmLocation & {
     /** CMU's server ID for this HSM in the host's client config, or null if it has none there. */
     readonly serverId: number | null
@@ -34,14 +34,14 @@ export interface UserReport {
  */
 export async function listUsers(clones: ClonesContext): Promise<UserReport> {
   const { listings, errors } = await listEachTarget(clones)
-  const differing = rowsByUser(listings)
+  const differingUsers = rowsByUser(listings)
     .filter((rows) => rows.length < listings.length || !areAlike(rows) || rows.some(isLocked))
     .map(([first]) => first)
-  const unusable = differing.filter(
+  const unusableUsers = differingUsers.filter(
     (user) => !isReservedUser(user) && !listings.every((listing) => canLogIn(listing, user)),
   )
   const steps = []
-  for (const user of unusable)
+  for (const user of unusableUsers)
     steps.push({ user: formatUser(user), steps: await chooseUserSteps(clones, user, listings) })
   return {
     listings: listings.map(({ target, users }) => ({
@@ -49,7 +49,7 @@ export async function listUsers(clones: ClonesContext): Promise<UserReport> {
       serverId: serverIdOf(clones.host, target),
       users,
     })),
-    differing: differing.map(formatUser),
+    differing: differingUsers.map(formatUser),
     errors,
     steps,
   }

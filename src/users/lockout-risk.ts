@@ -1,5 +1,6 @@
-// No `users` command makes the last login before a lock without asking. These commands remember no
-// refusal, so the utility's count of failed logins is all that they can go by.
+// Asks a person before a `users` command makes a login that could lock a user by failing. These
+// commands don't remember that a user's password was refused, so they rely on the utility's count
+// of failed logins.
 
 import { LockstepError } from '../core/errors/errors.js'
 import { confirmInteractively, type Io } from '../core/io/io.js'
@@ -9,7 +10,7 @@ import { formatTarget } from '../hsm/api/target.js'
 import { mayLockAtNextFailure } from '../hsm/users/listed-users.js'
 
 /**
- * Asks a person if one more failed login may lock the user on the target of this listing.
+ * Asks for confirmation if one more failed login may lock the user on this listing's target.
  * @throws {LockstepError} `APPROVAL_NEEDED` if the answer is no, or there is no terminal
  */
 export async function confirmLockoutRisk(
@@ -28,8 +29,8 @@ export async function confirmLockoutRisk(
 }
 
 /**
- * Makes a session ask before each last login. It looks at the count each time, since an admin may
- * need several tries.
+ * Wraps a session's `login`, so that it calls `confirmLockoutRisk` first. It reads the count of
+ * failed logins each time, since an admin may need several tries.
  */
 export function guardAgainstLockout(io: Io, session: HsmSession): void {
   const login = session.login.bind(session)

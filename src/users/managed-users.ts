@@ -41,19 +41,20 @@ export async function requireUnmanaged(
 ): Promise<void> {
   const regions = to.map(({ target }) => target.region)
   for (const family of families) {
-    const holder = await findHolder(family, user, to, from)
+    const holder = await findPasswordHolder(family, user, to, from)
     if (holder === null) continue
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
       `${holder} has the password of ${user.name}`,
-      await stepOfFamily(family, skip, user, regions),
+      await chooseFamilyStep(family, skip, user, regions),
     )
   }
 }
 
 /**
- * Returns the steps for what these targets have shown of a user: its family's, or else the fixed ones.
- * A family that lists the user, but whose state or secret can't be read, counts as managing it.
+ * Returns the next steps for a user, given what these targets have listed and answered. A managed
+ * user gets its family's next step, and any other user those of `stepsForUser`. A family that lists
+ * the user, but whose state or secret can't be read, counts as managing it.
  */
 export async function chooseUserSteps(
   clones: ClonesContext,
@@ -62,45 +63,49 @@ export async function chooseUserSteps(
 ): Promise<Step[]> {
   const to = listings.map(({ target }) => ({ target, action: 'overwrite' as const }))
   const unusableIn = listings
-    .filter((one) => !canLogIn(one, user))
+    .filter((listing) => !canLogIn(listing, user))
     .map(({ target }) => target.region)
   for (const family of clones.families) {
-    if (!(await catchExpected(findHolder(family, user, to)))) continue
-    const step = await stepOfFamily(family, clones.skip, user, unusableIn, listings)
+    if (!(await catchExpected(findPasswordHolder(family, user, to)))) continue
+    const step = await chooseFamilyStep(family, clones.skip, user, unusableIn, listings)
     return step ? [step] : []
   }
   return stepsForUser(clones, user, listings)
 }
 
 /**
- * Returns the next step for a user that this family manages, or none if nothing is to be done.
- * @param unusableIn the Regions in which the user is missing or locked, or a person wants to change it
+ * Returns the next step for a user that this family manages, or null if nothing is to be done.
+ * @param unusableIn the Regions in which the user is missing or locked, or a person wants to change
+ *   it
  */
-async function stepOfFamily(
+async function chooseFamilyStep(
   family: FamilyContext,
   skip: Skip,
   user: HsmUserRef,
   unusableIn: readonly RegionName[],
-  tried: readonly TriedListing[] = [],
+  listings: readonly TriedListing[] = [],
 ): Promise<Step | null> {
   const allRegions = await catchExpected(readRegions(family, skip))
   if (allRegions instanceof LockstepError) return allRegions.remedy
   const regions = readableRegions(allRegions)
   const published = publishedAnywhere(family.settings, regions)
   const isInactive = isInactiveUser(family, regions, user)
-  if (isInactive && !published.some((one) => sameUser(one.user, user))) {
+  if (isInactive && !published.some((credential) => sameUser(credential.user, user))) {
     const instruction = `Applications don't use ${user.name} now, so only a rotation unlocks it, creates it or sets its password.`
     return { instruction }
   }
   // A repair that is given the inactive user's password would switch the applications to that user.
-  const proven = tried.flatMap(({ outcome, credential = [] }) =>
+  const acceptedCredentials = listings.flatMap(({ outcome, credential = [] }) =>
     outcome === 'accepted' ? credential : [],
   )
-  if (!isInactive && proven.some((credential) => isNewToFamily(family, regions, credential)))
+  if (
+    !isInactive &&
+    acceptedCredentials.some((credential) => isNewToFamily(family, regions, credential))
+  )
     return nextStep(family, allRegions, skip, { unknownPasswordOf: user })
 
-  // What became of a typed password says little about those that applications use.
-  const isInDoubt = tried.some(
+  // A login with a typed password says little about the passwords that applications use.
+  const isInDoubt = listings.some(
     ({ outcome, credential }) =>
       credential && (outcome === 'refused' || !includesCredential(published, credential)),
   )
@@ -115,21 +120,26 @@ async function stepOfFamily(
   return nextStep(family, allRegions, skip, { seen, omitsRotation: true })
 }
 
-/** Names the state or secret that has a user's password for these targets, or returns null. */
-async function findHolder(
+/**
+ * Returns the name of the state or secret that has a user's password for these targets, or null.
+ */
+async function findPasswordHolder(
   family: FamilyContext,
   user: HsmUserRef,
   to: readonly SyncDestination[],
   from?: Target,
 ): Promise<string | null> {
   const { name, users, members, regions } = family.settings
-  const own = to.filter(({ target }) =>
+  const familyDestinations = to.filter(({ target }) =>
     members.some(({ clusterId }) => clusterId === target.clusterId),
   )
-  if (own.length === 0 || !users.some((listed) => sameUser(listed, user))) return null
+  if (familyDestinations.length === 0 || !users.some((familyUser) => sameUser(familyUser, user)))
+    return null
 
   for (const region of regions) {
-    const actions = own.filter(({ target }) => target.region === region).map(({ action }) => action)
+    const actions = familyDestinations
+      .filter(({ target }) => target.region === region)
+      .map(({ action }) => action)
     if (actions.length === 0 && region !== from?.region) continue
     const state = await family.states.read(region)
     if (hasUser(state.document, user)) return `the state of ${name}`
@@ -141,7 +151,7 @@ async function findHolder(
   return null
 }
 
-/** Tells whether a repair would have to be given this password, and could take it. */
+/** Tells whether the family doesn't know this password yet, and a repair could adopt it. */
 function isNewToFamily(
   { settings }: FamilyContext,
   regions: Region[],

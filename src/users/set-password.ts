@@ -29,9 +29,9 @@ import {
   type UserPlan,
   type UserRequest,
   type UserResult,
+  type UserWrite,
+  type UserWriter,
   unconfirmedError,
-  type Write,
-  type Writer,
   writtenTargets,
 } from './change-user.js'
 import { type ClonesContext, listEachTarget, type PasswordProvider } from './clones.js'
@@ -43,14 +43,20 @@ import { tryLogin } from './verify-user.js'
 export interface SetPasswordRequest extends UserRequest {
   readonly user: HsmUserRef
   readonly password: PasswordSource
-  /** Regions or clusters, or with CMU also HSMs or server IDs. Defaults to all targets. */
+  /**
+   * Where to set the password: Regions or clusters, or with CMU also HSMs or server IDs. Defaults
+   * to all targets.
+   */
   readonly to?: readonly string[] | undefined
-  /** Whether `to` defaults to the targets that have locked the user instead. */
+  /**
+   * Whether this is `users unlock`, in which `to` defaults to the targets that have locked the
+   * user.
+   */
   readonly unlocks?: boolean
 }
 
 /**
- * Sets and verifies a user's password on one target after another. It passes over the targets that
+ * Sets and verifies a user's password on one target after another. It skips the targets that
  * lack the user, and stops at the first target that doesn't end up accepting the password.
  *
  * The rules for a new password apply even to an unlock. So it can't restore a password that has
@@ -61,24 +67,25 @@ export async function setPassword(
   clones: ClonesContext,
   request: SetPasswordRequest,
 ): Promise<UserResult> {
-  const to = request.to ?? (request.unlocks ? await findLocked(clones, request.user) : undefined)
+  const to =
+    request.to ?? (request.unlocks ? await findLockedTargets(clones, request.user) : undefined)
   const result = await changeUser(clones, request, (sessions, admins) =>
     planWrites(clones, request, to, sessions, admins),
   )
   if (!result.changed) return result
   const hasSkipped = request.to === undefined && clones.skip.names.length > 0
-  const hasPassedOver = result.plan.to.some(({ action }) => action === 'keep')
-  const outcome = hasSkipped || hasPassedOver ? 'partial' : result.outcome
-  const next = result.next ?? (await stepAfterWrites(clones, request, result.plan))
+  const isMissingSomewhere = result.plan.to.some(({ action }) => action === 'keep')
+  const outcome = hasSkipped || isMissingSomewhere ? 'partial' : result.outcome
+  const next = result.next ?? (await chooseStepAfterWrites(clones, request, result.plan))
   return { ...result, outcome, next }
 }
 
 /**
- * Returns the targets that list a user as locked. An unlock leaves the others alone, so that a wrong
- * password can't replace one that works.
+ * Returns the IDs of the targets that list a user as locked. An unlock leaves the others alone, so
+ * that a wrong password can't replace one that works.
  * @throws {LockstepError} if a target doesn't answer, or none has locked the user
  */
-async function findLocked(clones: ClonesContext, user: HsmUserRef): Promise<string[]> {
+async function findLockedTargets(clones: ClonesContext, user: HsmUserRef): Promise<string[]> {
   const { listings, errors } = await listEachTarget(clones)
   if (errors[0]) throw errors[0]
   const row = requireUser(listings, user)
@@ -88,16 +95,20 @@ async function findLocked(clones: ClonesContext, user: HsmUserRef): Promise<stri
   throw new LockstepError('USER_NOT_ROTATABLE', `found no HSM that has locked ${row.name}`, step)
 }
 
-/** Asks a person if a target that `--to` leaves out refuses the password, and throws unless they agree. */
-async function confirmSplit(
+/**
+ * Asks for confirmation if a target outside the plan refuses the password, since the user would
+ * then have two different passwords.
+ * @throws {LockstepError} `APPROVAL_NEEDED` if the answer is no, or there is no terminal
+ */
+async function confirmTwoPasswords(
   clones: ClonesContext,
   plan: UserPlan,
   passwordOf: PasswordProvider,
 ): Promise<void> {
-  const refusing = await tryOneLeftOut(clones, plan, passwordOf)
-  if (refusing === null) return
+  const refusingTarget = await findRefusingOtherTarget(clones, plan, passwordOf)
+  if (refusingTarget === null) return
   const { name } = plan.user
-  const refusal = `${formatTarget(refusing)} doesn't accept this password, and isn't being changed`
+  const refusal = `${formatTarget(refusingTarget)} doesn't accept this password, and isn't being changed`
   if (
     await confirmInteractively(
       clones.io,
@@ -113,20 +124,24 @@ async function confirmSplit(
 }
 
 /**
- * Logs in on the first target outside the plan on which that is possible, and returns it if it refuses.
- * An HSM of the same cluster comes first, since applications would meet both passwords.
+ * Tries the password on the targets outside the plan, until one accepts or refuses it. HSMs of a
+ * cluster in the plan come first, since its applications would meet both passwords.
+ * @returns the target that refused, or null if one accepted. If none did either, it returns a
+ *   target that has locked the user, or else null.
  */
-async function tryOneLeftOut(
+async function findRefusingOtherTarget(
   clones: ClonesContext,
   { user, to }: UserPlan,
   passwordOf: PasswordProvider,
 ): Promise<Target | null> {
-  const leftOut = clones.targets.filter((one) => !to.some(({ target }) => target === one))
-  const siblings = leftOut.filter((one) =>
-    to.some(({ target }) => target.clusterId === one.clusterId),
+  const otherTargets = clones.targets.filter(
+    (candidate) => !to.some(({ target }) => target === candidate),
   )
-  let locked: Target | null = null
-  for (const target of new Set([...siblings, ...leftOut])) {
+  const siblings = otherTargets.filter((candidate) =>
+    to.some(({ target }) => target.clusterId === candidate.clusterId),
+  )
+  let lockedTarget: Target | null = null
+  for (const target of new Set([...siblings, ...otherTargets])) {
     const login = await catchExpected(
       passwordOf(target).then((password) => tryLogin(clones, target, { user, password })),
     )
@@ -137,12 +152,16 @@ async function tryOneLeftOut(
       clones.io.report({ type: 'warning', message })
     } else if (login.outcome === 'refused') return target
     else if (login.outcome === 'accepted') return null
-    else if (login.outcome === 'locked') locked = target
+    else if (login.outcome === 'locked') lockedTarget = target
   }
   // Earlier tries with this very password may have locked the user there.
-  return locked
+  return lockedTarget
 }
 
+/**
+ * Builds the plan without logging in, and throws at the first blocker.
+ * @param places the values of `--to`, or undefined for all targets
+ */
 async function planWrites(
   clones: ClonesContext,
   request: SetPasswordRequest,
@@ -150,33 +169,33 @@ async function planWrites(
   sessions: SessionPool,
   admins: ActingAdmins,
 ): Promise<UserChange> {
-  const named = places?.flatMap((name) => findTargets(clones, name))
-  const targets = clones.targets.filter((target) => named?.includes(target) ?? true)
+  const namedTargets = places?.flatMap((name) => findTargets(clones, name))
+  const targets = clones.targets.filter((target) => namedTargets?.includes(target) ?? true)
   for (const cluster of clones.clusters) {
-    if (named?.some(({ clusterId }) => clusterId === cluster.clusterId) ?? true)
+    if (namedTargets?.some(({ clusterId }) => clusterId === cluster.clusterId) ?? true)
       requireActive(cluster, clones.skip)
   }
 
   const session = await sessions.get('admin', targets)
   const listings = await readListings(session, targets)
   const user = requireUser(listings, request.user)
-  const having = listings.filter(({ users }) => !lacksUser(users, user))
+  const listingsWithUser = listings.filter(({ users }) => !lacksUser(users, user))
   const to = listings.map((listing) => ({
     target: listing.target,
-    action: having.includes(listing) ? ('overwrite' as const) : ('keep' as const),
+    action: listingsWithUser.includes(listing) ? ('overwrite' as const) : ('keep' as const),
   }))
   admins.requireOrdinaryUser(user, listings)
   await requireUnmanaged(clones, user, to)
-  if (having[0] === undefined) {
+  if (listingsWithUser[0] === undefined) {
     throw new LockstepError('USER_NOT_FOUND', `${user.name} is missing on some HSMs`, {
       instruction: 'This command creates no user. To see where it is missing:',
       command: clones.command('users list', { skip: clones.skip.names }),
     })
   }
 
-  for (const listing of having) requireRotatable(listing, user)
+  for (const listing of listingsWithUser) requireRotatable(listing, user)
   const signers = await admins.requireCanChangeUsers(
-    having,
+    listingsWithUser,
     async (target) => (await session.readQuorum(target)).change,
   )
   const caution =
@@ -185,8 +204,8 @@ async function planWrites(
       : `If ${user.name} is a family's admin, its admin-password must have the same password`
   const notes = [caution, ...describeOmitted(clones, request), ...signers]
   const command = capabilitiesOf(clones.utility).commands.setPassword
-  const context = await collectPlanFacts(clones, admins.clusterOf(having[0].target))
-  const plan = { command, user, to, notes, ...context }
+  const facts = await collectPlanFacts(clones, admins.clusterOf(listingsWithUser[0].target))
+  const plan = { command, user, to, notes, ...facts }
   return { plan, session, prepare: () => prepareWrites(clones, request.password, plan, admins) }
 }
 
@@ -196,22 +215,26 @@ async function prepareWrites(
   source: PasswordSource,
   plan: UserPlan,
   admins: ActingAdmins,
-): Promise<Writer> {
+): Promise<UserWriter> {
   const { user } = plan
   const label = `the password to set for ${user.name}`
   const passwordOf = clones.passwordsFrom(source, { label, user, isNew: true })
   // Each write calls this again, since the admin's password may have been retyped by then.
-  async function checkedCredential(target: Target): Promise<Credential> {
+  async function readCredential(target: Target): Promise<Credential> {
     const credential = { user, password: await passwordOf(target) }
     requireNoAdminPassword([credential], await admins.readPasswords(target))
     return credential
   }
 
-  for (const target of writtenTargets(plan)) await checkedCredential(target)
-  await confirmSplit(clones, plan, passwordOf)
-  return async (write) => setAndVerify(clones, write, await checkedCredential(write.target))
+  for (const target of writtenTargets(plan)) await readCredential(target)
+  await confirmTwoPasswords(clones, plan, passwordOf)
+  return async (write) => setAndVerify(clones, write, await readCredential(write.target))
 }
 
+/**
+ * Returns the plan's note on the clusters and HSMs that are skipped or cold, unless `--to` was
+ * used.
+ */
 function describeOmitted({ omitted, skip }: ClonesContext, { to }: SetPasswordRequest): string[] {
   const names = [...omitted, ...skip.hsms]
   if (to !== undefined || names.length === 0) return []
@@ -219,13 +242,16 @@ function describeOmitted({ omitted, skip }: ClonesContext, { to }: SetPasswordRe
 }
 
 /**
- * Sends the write, and then logs in. An application that is logged in blocks a write, but a cluster's
- * other HSMs may have taken it, and unlocked the user. Only in that case does a login follow a refusal:
- * a password that was never written would count toward a lock.
+ * Sets the password on one target, and verifies it by a login.
+ *
+ * After a refused write it usually doesn't log in, since a password that was never written would
+ * count toward a lock. The exception is a locked user whose write was refused because an
+ * application is logged in: the cluster's other HSMs may have taken the write, and unlocked the
+ * user.
  */
 async function setAndVerify(
   clones: ClonesContext,
-  write: Write,
+  write: UserWrite,
   credential: Credential,
 ): Promise<void> {
   const { target, session, admins, options, sent } = write
@@ -251,7 +277,11 @@ async function setAndVerify(
   )
 }
 
-async function stepAfterWrites(
+/**
+ * Returns the next step for the targets that were skipped or got no write, or null if they need
+ * none.
+ */
+async function chooseStepAfterWrites(
   clones: ClonesContext,
   { admin, to, unlocks, password }: SetPasswordRequest,
   plan: UserPlan,

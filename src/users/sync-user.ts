@@ -18,8 +18,8 @@ import {
   type UserChange,
   type UserRequest,
   type UserResult,
+  type UserWrite,
   unconfirmedError,
-  type Write,
   writtenTargets,
 } from './change-user.js'
 import type { ClonesContext } from './clones.js'
@@ -51,7 +51,7 @@ export async function syncUser(
   request: UserSyncRequest,
 ): Promise<UserResult> {
   const result = await changeUser(clones, request, (sessions, admins) =>
-    planKeySync(clones, request, sessions, admins),
+    planUserSync(clones, request, sessions, admins),
   )
   if (result.outcome !== 'done') return result
   return { ...result, next: verifyStep(clones, result.plan.user, 'Test the password') }
@@ -61,7 +61,7 @@ export async function syncUser(
  * Builds the plan from the user listings and the states, without logging in. It throws at the first
  * blocker.
  */
-async function planKeySync(
+async function planUserSync(
   clones: ClonesContext,
   request: UserSyncRequest,
   sessions: SessionPool,
@@ -69,14 +69,14 @@ async function planKeySync(
 ): Promise<UserChange> {
   const waitRemedy = "Wait until it's ACTIVE, or name only the other clusters with --cluster."
   for (const cluster of clones.clusters) requireActive(cluster, Skip.NOTHING, waitRemedy)
-  const origins = findTargets(clones, request.from)
+  const sources = findTargets(clones, request.from)
   const destinations = request.to?.flatMap((name) => findTargets(clones, name)) ?? clones.targets
-  const targets = clones.targets.filter((target) => [...origins, ...destinations].includes(target))
+  const targets = clones.targets.filter((target) => [...sources, ...destinations].includes(target))
 
   const session = await sessions.get('admin', targets)
   const listings = await readListings(session, targets)
   const { from, row } = findSyncSource(
-    listings.filter(({ target }) => origins.includes(target)),
+    listings.filter(({ target }) => sources.includes(target)),
     request.user,
   )
   admins.requireOrdinaryUser(row, listings)
@@ -86,14 +86,14 @@ async function planKeySync(
   await requireUnmanaged(clones, row, to, from)
   requireSomethingToCopy(clones, request, row, to, listings)
 
-  const used = [from, ...writtenTargets({ to })]
+  const involvedTargets = [from, ...writtenTargets({ to })]
   const notes = await admins.requireCanChangeUsers(
-    listings.filter(({ target }) => used.includes(target)),
-    async (target) => (target === from ? 0 : quorumOfSync(clones, session, target)),
+    listings.filter(({ target }) => involvedTargets.includes(target)),
+    async (target) => (target === from ? 0 : readSyncQuorum(clones, session, target)),
   )
   const command = capabilitiesOf(clones.utility).commands.copyUser
-  const context = await collectPlanFacts(clones, admins.clusterOf(from))
-  const plan = { command, user: row, from, to, notes, ...context }
+  const facts = await collectPlanFacts(clones, admins.clusterOf(from))
+  const plan = { command, user: row, from, to, notes, ...facts }
   return { plan, session, prepare: async () => (write) => replicate(row, from, write) }
 }
 
@@ -103,7 +103,7 @@ async function planKeySync(
  * @throws {LockstepError} `APPROVAL_NEEDED` if there is a quorum, but the utility's command can't
  *   take an approval
  */
-async function quorumOfSync(
+async function readSyncQuorum(
   { utility }: ClonesContext,
   session: HsmSession,
   to: Target,
@@ -121,7 +121,7 @@ async function quorumOfSync(
 /**
  * Throws if there is nothing to copy, or if `--to` names a cluster that already has the user, since
  * `user replicate` isn't known to change an existing user's password. Without `--to`, such clusters
- * are passed over, as long as another cluster needs the user.
+ * are skipped, as long as another cluster needs the user.
  */
 function requireSomethingToCopy(
   clones: ClonesContext,
@@ -151,10 +151,14 @@ function requireSomethingToCopy(
   )
 }
 
+/**
+ * Copies the user to one target, and checks that the target lists it afterward. The session sends
+ * `syncUser` with CMU, and `user replicate` with CloudHSM CLI.
+ */
 async function replicate(
   user: HsmUser,
   from: Target,
-  { target, session, options, sent }: Write,
+  { target, session, options, sent }: UserWrite,
 ): Promise<void> {
   const answer = await session.replicate(from, target, user, options)
   if (answer.kind !== 'done') throw unconfirmedError(target, user, answer)

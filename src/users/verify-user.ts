@@ -16,12 +16,15 @@ import { requireUser } from './find-targets.js'
 import { confirmLockoutRisk } from './lockout-risk.js'
 import { chooseUserSteps } from './managed-users.js'
 
-/** What became of a login. `no-answer` also covers one that failed without a word about the password. */
+/**
+ * The outcome of a login. `no-answer` also covers a failure whose message doesn't say that the
+ * password is wrong.
+ */
 export type LoginOutcome = TriedLogin['outcome'] | 'no-answer'
 
 /** The result of `users verify`. It contains no password. */
 export interface UserVerification {
-  /** Such as `CU:app_crypto`. */
+  /** The user who was tried, such as `CU:app_crypto`. */
   readonly user: string
   readonly logins: readonly {
     readonly target: Target
@@ -53,7 +56,7 @@ export async function verifyUser(
   request: { readonly user: HsmUserRef; readonly password: PasswordSource },
 ): Promise<UserVerification> {
   // List first, so that a mistyped name is found before the prompt.
-  const { listings, errors: unlisted } = await listEachTarget(clones)
+  const { listings, errors: listingErrors } = await listEachTarget(clones)
   // If no crypto user has this name, an admin may. The prompt then names that admin.
   const [row] = [request.user, { ...request.user, type: 'CO' as const }].flatMap((candidate) =>
     listings.flatMap(({ users }) => findUser(users, candidate) ?? []),
@@ -64,14 +67,14 @@ export async function verifyUser(
   const label = `the password of ${userFlagOf(user)}`
   const passwordOf = clones.passwordsFrom(request.password, { label, user })
   const targets = listings.map(({ target }) => target)
-  // Read them all first, so that a missing secret costs no login.
+  // Read all passwords first, so that a missing secret costs no login.
   for (const target of targets) await passwordOf(target)
 
   const results = await forEachTarget(clones, targets, async (target) =>
     tryLogin(clones, target, { user, password: await passwordOf(target) }),
   )
   const answers = withoutErrors(results)
-  const errors = [...unlisted, ...results.filter((result) => result instanceof LockstepError)]
+  const errors = [...listingErrors, ...results.filter((result) => result instanceof LockstepError)]
   const [next = null] = await chooseUserSteps(
     { ...clones, passwordSource: request.password },
     user,
@@ -80,7 +83,7 @@ export async function verifyUser(
   return {
     user: formatUser(user),
     logins: clones.targets.map((target) => {
-      const answer = answers.find((one) => one.target === target)
+      const answer = answers.find((login) => login.target === target)
       const serverId = serverIdOf(clones.host, target)
       return {
         target,
@@ -95,6 +98,9 @@ export async function verifyUser(
   }
 }
 
+/**
+ * Returns the user's count of failed logins after this login, or null if the utility has no count.
+ */
 function countFailures({ users, credential, outcome }: TriedLogin): number | null {
   const before = findUser(users, credential.user)?.loginFailureCount ?? null
   if (before === null) return null
@@ -137,7 +143,10 @@ export async function tryLogin(
   }
 }
 
-/** A login without the second factor may count as a failed one, whatever the password is. */
+/**
+ * Throws if the user has MFA on any target. A login without the second factor may count as a failed
+ * one, whatever the password is.
+ */
 function requireNoMfa(listings: readonly UserListing[], user: HsmUserRef): void {
   const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
   if (withMfa === undefined) return

@@ -37,7 +37,9 @@ import { UnsyncedKeysError } from './after-failback.js'
 export interface FailbackKeyOptions extends Pick<KeySyncScope, 'yes' | 'except'> {
   /** False for `--no-keys`. */
   readonly keys?: boolean | undefined
-  /** Whether the command has several families, so that a key of `except` may be another family's. */
+  /**
+   * Whether the command has several families, so that a key of `except` may be another family's.
+   */
   readonly all?: boolean | undefined
   /** Shows the keys that one family lacks, and returns whether to copy them. */
   confirmKeys(plan: KeySyncResult): Promise<boolean>
@@ -79,7 +81,8 @@ export class FailbackRejoin implements RejoinHandler {
     if (error) throw error
     const coldAgain = this.#findColdAgain(remaining)
 
-    // A returning Region may have an open outage from before, which would hold if this run were killed.
+    // A returning Region may have an open outage from before, which would hold if this run were
+    // killed.
     await run.confirmLeases()
     const { family, caller, request } = run
     const at = isoTime(family.clock.now())
@@ -134,7 +137,7 @@ export class FailbackRejoin implements RejoinHandler {
         family,
         skip: run.request.skip,
         skipped: [],
-        withOpen: (work) => openClusters(run).then(work),
+        withContext: (work) => openClusters(run).then(work),
       },
       { from: names, to: names, yes, except },
     )
@@ -143,8 +146,8 @@ export class FailbackRejoin implements RejoinHandler {
   }
 
   /**
-   * Copies a plan's keys, and throws unless these Regions have got theirs. Keys that are newer than the
-   * plan are only findings, since applications may never stop making them.
+   * Copies a plan's keys, and throws unless these Regions have got theirs. Keys that are newer than
+   * the plan are only findings, since applications may never stop making them.
    */
   async #sync(plan: KeySyncPlan, regions: readonly RegionName[]): Promise<KeySyncResult> {
     const sync = await confirmAndSync(plan, this.request.confirmKeys)
@@ -197,7 +200,9 @@ function lacksOwner({ family, listings }: KeySyncPlan, { key, from, to }: Missin
   return isOwn && !(listed.includes(from) && listed.includes(to))
 }
 
-/** A sync usually keeps out of a run's way. This one uses the run's leases, sessions and passwords. */
+/**
+ * A sync usually keeps out of a run's way. This one uses the run's leases, sessions and passwords.
+ */
 async function openClusters(run: RejoinContext): Promise<KeySyncContext> {
   const { family, sessions, guard, regions, confirmLeases } = run
   const clusters = regions.flatMap(({ clusters, credentials }) =>
