@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { setImmediate } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
 import { type RunningFleet, simulate } from '../harness/simulator.js'
-import { PROMPT, TypedSession, writeCmuConfig } from './support/typed-session.js'
+import { CMU_PROMPT, TerminalSession, writeCmuConfig } from './support/terminal-session.js'
 
 const fleet = {
   version: 1,
@@ -36,7 +36,7 @@ interface Hsm {
 let sim: RunningFleet
 let source: Hsm
 let destination: Hsm
-const sessions: TypedSession[] = []
+const sessions: TerminalSession[] = []
 
 beforeAll(async () => {
   sim = await simulate(fleet)
@@ -57,7 +57,7 @@ const MENU = /\(R\/I\/A\):$/
 
 describe('connection faults', () => {
   test('unreachable closes open connections and makes CMU exit at startup', async () => {
-    const open = await adminSession()
+    const open = await openAdminSession()
     await sim.fault('unreachable', '--hsm', destination.id)
     expect(await open.run('listUsers')).toContain(
       `listUsers failed: Connection to server 1(${destination.address}) is lost\n`,
@@ -69,14 +69,14 @@ describe('connection faults', () => {
       `Connection to server ${destination.address}(${destination.address}) on port 2225 failed:Connection refused\nConnection to one of servers failed, exiting...\n`,
     )
     await sim.fault('unreachable', '--hsm', destination.id, '--off')
-    await (await startCmu()).expect(PROMPT)
+    await (await startCmu()).expect(CMU_PROMPT)
   })
 
   test('an HSM ends a connection that speaks another protocol, and keeps running', async () => {
     const socket = connect(2225, source.address).resume()
     socket.write('GET / HTTP/1.1\n')
     await once(socket, 'close')
-    expect(await (await adminSession()).run('info server 0')).toContain('Logged in')
+    expect(await (await openAdminSession()).run('info server 0')).toContain('Logged in')
   })
 
   test('silent makes a new connection time out', async () => {
@@ -90,7 +90,7 @@ describe('connection faults', () => {
   test('limited starts CMU in limited commands mode, and enable_e2e ends it after --off', async () => {
     await sim.fault('limited', '--hsm', destination.id)
     const session = await startCmu()
-    await session.expect(PROMPT)
+    await session.expect(CMU_PROMPT)
     expect(session.transcript).toContain('running in limited commands mode\r\n')
     expect(await session.login('CO', 'admin', 'TEST-officer-1')).toContain(
       'loginHSM failed: HSM Error: not available',
@@ -107,7 +107,7 @@ describe('connection faults', () => {
 
 describe('refusals', () => {
   test('refuse-login rejects a correct password, and counts it only with --counted', async () => {
-    const session = await adminSession(source.address)
+    const session = await openAdminSession(source.address)
     await session.run('logoutHSM')
     await sim.fault('refuse-login', '--hsm', source.id, '--user', 'CU:app_crypto')
     expect(await session.login('CU', 'app_crypto', 'TEST-old-1')).toContain(
@@ -128,7 +128,7 @@ describe('refusals', () => {
 
   test('refuse with --nth fails only that call', async () => {
     await sim.fault('refuse', '--hsm', source.id, '--operation', 'change', '--nth', '2')
-    const session = await adminSession(source.address)
+    const session = await openAdminSession(source.address)
     expect(await session.change('CU', 'app_crypto', 'TEST-new-1')).toContain('changePswd success')
     expect(await session.change('CU', 'app_crypto', 'TEST-new-2', MENU)).toContain(
       'changePswd failed: HSM Error: operation failed\n',
@@ -136,15 +136,14 @@ describe('refusals', () => {
     expect(await session.run('R')).toContain('changePswd success')
     expect(await hasPassword(source, 'TEST-new-2')).toBe(true)
     await sim.fault('refuse', '--off')
-    await reset(source)
+    await resetPassword(source)
   })
 
   test('logged-in adds a session, so a password change is denied', async () => {
     await sim.fault('logged-in', '--user', 'CU:app_crypto')
-    expect([(await userAt(source))?.sessions, (await userAt(destination))?.sessions]).toEqual([
-      1, 1,
-    ])
-    const session = await adminSession(source.address)
+    expect((await userAt(source))?.sessions).toBe(1)
+    expect((await userAt(destination))?.sessions).toBe(1)
+    const session = await openAdminSession(source.address)
     expect(await session.change('CU', 'app_crypto', 'TEST-new-1', MENU)).toContain(
       'logged in User is denied',
     )
@@ -155,7 +154,7 @@ describe('refusals', () => {
 
   test('quorum sets the M value, so a change without approvals is denied', async () => {
     await sim.fault('quorum')
-    const session = await adminSession(source.address)
+    const session = await openAdminSession(source.address)
     expect(await session.run('getMValue 3')).toContain(
       'MValue of service 3[USER_MGMT] on server 0 : [2]\n',
     )
@@ -171,7 +170,7 @@ describe('refusals', () => {
 
   test('full makes createUser fail', async () => {
     await sim.fault('full')
-    const session = await adminSession(source.address)
+    const session = await openAdminSession(source.address)
     await session.run('createUser CU joe TEST-joe-1', /\(y\/n\)\?$/)
     expect(await session.run('y', MENU)).toContain(
       'createUser failed: HSM Error: no room for another user\n',
@@ -182,7 +181,7 @@ describe('refusals', () => {
 
 describe('faults of users and syncUser', () => {
   async function sync(): Promise<string> {
-    const session = await adminSession()
+    const session = await openAdminSession()
     await session.run('server 0', /server0>$/)
     const { id } = (await userAt(source)) ?? {}
     return session.run(`syncUser ${id} 1`, /server0>$/)
@@ -237,36 +236,36 @@ describe('connection faults during a change', () => {
     [['--executes'], 'TEST-new-1'],
   ])('drop %j during a change leaves the password %s', async (options, password) => {
     await sim.fault('drop', '--hsm', source.id, '--operation', 'change', ...options)
-    const session = await adminSession(source.address)
+    const session = await openAdminSession(source.address)
     expect(await session.change('CU', 'app_crypto', 'TEST-new-1', MENU)).toContain(
       `changePswd failed: Connection to server 0(${source.address}) is lost\n`,
     )
     expect(await hasPassword(source, password)).toBe(true)
     await sim.fault('drop', '--off')
-    await reset(source)
+    await resetPassword(source)
   })
 
   test('die-after changes the password but never responds', async () => {
     await sim.fault('die-after', '--hsm', source.id)
-    const session = await adminSession(source.address)
+    const session = await openAdminSession(source.address)
     await session.change('CU', 'app_crypto', 'TEST-new-1', /on 1 nodes\n$/)
     await until(() => hasPassword(source, 'TEST-new-1'))
     expect(session.transcript).toMatch(/on 1 nodes\r\n$/)
     await sim.fault('die-after', '--off')
     await session.kill()
-    await reset(source)
+    await resetPassword(source)
   })
 
   test('late changes the password after the client disconnects', async () => {
     await sim.fault('late', '--hsm', source.id)
-    const session = await adminSession(source.address)
+    const session = await openAdminSession(source.address)
     await session.change('CU', 'app_crypto', 'TEST-new-1', /on 1 nodes\n$/)
     expect(await hasPassword(source, 'TEST-old-1')).toBe(true)
     await session.kill()
     await until(() => hasPassword(source, 'TEST-new-1'))
     expect((await userAt(source, 'admin'))?.sessions).toBe(0)
     await sim.fault('late', '--off')
-    await reset(source)
+    await resetPassword(source)
   })
 })
 
@@ -276,7 +275,7 @@ describe('replaced and added HSMs', () => {
     expect(hsms).toHaveLength(1)
     expect(hsms[0]).toMatch(/^hsm-[2-7a-z]{11}$/)
     expect(hsms[0]).not.toBe(destination.id)
-    const session = await adminSession()
+    const session = await openAdminSession()
     expect(await session.run('info server 1')).toContain(`\t${hsms[0]} \t`)
     expect((await sim.state()).hsms.map(({ hsmId }) => hsmId)).toEqual([source.id, hsms[0]])
     await sim.fault('replaced', '--hsm', destination.id, '--off')
@@ -302,7 +301,7 @@ describe('replaced and added HSMs', () => {
   test('added starts an HSM at a new address, with the users of its cluster', async () => {
     const { hsms } = await sim.fault('added', '--cluster', 'cluster-bbbbbbbbbbb')
     const added = (await sim.state()).hsms.find(({ hsmId }) => hsmId === hsms[0])
-    const session = await adminSession(added?.eniIp ?? '')
+    const session = await openAdminSession(added?.eniIp ?? '')
     expect(await session.run('info server 0')).toContain(`\t${hsms[0]} \t`)
     expect(added?.users.map(({ name }) => name)).toEqual(['admin', 'app_user', 'app_crypto'])
     await sim.fault('added', '--cluster', 'cluster-bbbbbbbbbbb', '--off')
@@ -340,9 +339,9 @@ describe('the scope of a fault', () => {
   })
 })
 
-/** A CMU session, logged in as admin on both HSMs. */
-async function adminSession(...addresses: readonly string[]): Promise<TypedSession> {
-  const session = await TypedSession.open(
+/** Starts CMU and logs in as admin, by default on both HSMs. */
+async function openAdminSession(...addresses: readonly string[]): Promise<TerminalSession> {
+  const session = await TerminalSession.openCmu(
     sim,
     addresses.length > 0 ? addresses : [source.address, destination.address],
   )
@@ -362,15 +361,15 @@ async function userAt(hsm: Hsm, name = 'app_crypto') {
     ?.users.find((user) => user.name === name)
 }
 
-async function startCmu(): Promise<TypedSession> {
-  const session = new TypedSession(sim.ready.managementUtility, [
+async function startCmu(): Promise<TerminalSession> {
+  const session = new TerminalSession(sim.ready.managementUtility, [
     await writeCmuConfig(sim.dir, [source.address, destination.address]),
   ])
   sessions.push(session)
   return session
 }
 
-function reset(...hsms: readonly Hsm[]): Promise<unknown> {
+function resetPassword(...hsms: readonly Hsm[]): Promise<unknown> {
   return Promise.all(
     hsms.map(({ id }) =>
       sim.fault(

@@ -11,7 +11,7 @@ import {
   B,
   CLI_PROMPT,
   CliRunner,
-  changeTo,
+  changePasswordCommand,
   cliFleet,
   runProgram,
   writeCliConfig,
@@ -64,7 +64,7 @@ test('a lost Region neither answers nor carries out a request, also in an open s
   const session = await cli.open()
   await session.run('login --username admin --role admin --password TEST-officer-1', CLI_PROMPT)
   await sim.fault('region-lost', '--region', US)
-  const change = session.run(changeTo('TEST-new-1'), CLI_PROMPT)
+  const change = session.run(changePasswordCommand('TEST-new-1'), CLI_PROMPT)
   const read = readSecret(US).catch((error) => error)
   const elsewhere = readSecret(EU).then(() => reaches(B))
   expect(await Promise.race([change, read, elsewhere])).toBe(true)

@@ -69,7 +69,7 @@ afterEach(() => {
 
 describe('DescribeClusters', () => {
   test('DescribeClusters lists the clusters of the Region in the signature', async () => {
-    const { Clusters } = await client('us-east-1').send(new DescribeClustersCommand({}))
+    const { Clusters } = await createClient('us-east-1').send(new DescribeClustersCommand({}))
     expect(Clusters).toHaveLength(1)
     const [cluster] = Clusters ?? []
     expect(cluster).toMatchObject({
@@ -84,24 +84,24 @@ describe('DescribeClusters', () => {
     const hsmStates = (await sim.state()).hsms.filter(
       ({ clusterId }) => clusterId === 'cluster-aaaaaaaaaaa',
     )
-    expect(cluster?.Hsms?.map(({ EniIp, HsmId, State }) => [HsmId, EniIp, State])).toEqual(
-      hsmStates.map(({ eniIp, hsmId }) => [hsmId, eniIp, 'ACTIVE']),
+    expect(cluster?.Hsms?.map(({ EniIp, HsmId, State }) => ({ HsmId, EniIp, State }))).toEqual(
+      hsmStates.map(({ eniIp, hsmId }) => ({ HsmId: hsmId, EniIp: eniIp, State: 'ACTIVE' })),
     )
   })
 
   test('DescribeClusters returns pages of the requested size, and of 25 by default', async () => {
-    async function sizes(pageSize?: number): Promise<number[]> {
+    async function fetchPageSizes(pageSize?: number): Promise<number[]> {
       const pages: number[] = []
-      const input = { client: client('us-west-2'), ...(pageSize && { pageSize }) }
+      const input = { client: createClient('us-west-2'), ...(pageSize && { pageSize }) }
       for await (const page of paginateDescribeClusters(input, {}))
         pages.push(page.Clusters?.length ?? -1)
       return pages
     }
-    expect(await sizes()).toEqual([25, 5])
-    expect(await sizes(10)).toEqual([10, 10, 10])
+    expect(await fetchPageSizes()).toEqual([25, 5])
+    expect(await fetchPageSizes(10)).toEqual([10, 10, 10])
     const backups: number[] = []
     for await (const page of paginateDescribeBackups(
-      { client: client('us-west-2'), pageSize: 20 },
+      { client: createClient('us-west-2'), pageSize: 20 },
       {},
     )) {
       backups.push(page.Backups?.length ?? -1)
@@ -110,35 +110,39 @@ describe('DescribeClusters', () => {
   })
 
   test('DescribeClusters applies filters, and rejects invalid filters and page sizes', async () => {
-    const wanted = `cluster-many${'c'.repeat(7)}`
-    function ask(input: DescribeClustersCommandInput) {
-      return client('us-west-2').send(new DescribeClustersCommand(input))
+    const clusterId = `cluster-many${'c'.repeat(7)}`
+    function describeClusters(input: DescribeClustersCommandInput) {
+      return createClient('us-west-2').send(new DescribeClustersCommand(input))
     }
     expect(
-      (await ask({ Filters: { clusterIds: [wanted] } })).Clusters?.map(
+      (await describeClusters({ Filters: { clusterIds: [clusterId] } })).Clusters?.map(
         ({ ClusterId }) => ClusterId,
       ),
-    ).toEqual([wanted])
-    expect((await ask({ Filters: { states: ['DELETED'] } })).Clusters).toEqual([])
+    ).toEqual([clusterId])
+    expect((await describeClusters({ Filters: { states: ['DELETED'] } })).Clusters).toEqual([])
     const invalid = 'CloudHsmInvalidRequestException: '
-    expect(await refusal(ask({ Filters: { names: ['x'] } }))).toBe(
+    expect(await outcomeOf(describeClusters({ Filters: { names: ['x'] } }))).toBe(
       `${invalid}Invalid filter name: names`,
     )
-    expect(await refusal(ask({ MaxResults: 26 }))).toBe(
+    expect(await outcomeOf(describeClusters({ MaxResults: 26 }))).toBe(
       `${invalid}MaxResults must be between 1 and 25`,
     )
   })
 
   test('DescribeClusters returns an empty list for a Region without clusters', async () => {
-    const { Clusters, NextToken } = await client('sa-east-1').send(new DescribeClustersCommand({}))
-    expect([Clusters, NextToken]).toEqual([[], undefined])
+    const { Clusters, NextToken } = await createClient('sa-east-1').send(
+      new DescribeClustersCommand({}),
+    )
+    expect(Clusters).toEqual([])
+    expect(NextToken).toBeUndefined()
   })
 })
 
 describe('DescribeBackups', () => {
   test('DescribeBackups links a clone to its source through the copied backup', async () => {
-    const [clone] = (await client('eu-west-1').send(new DescribeClustersCommand({}))).Clusters ?? []
-    const { Backups } = await client('eu-west-1').send(
+    const [clone] =
+      (await createClient('eu-west-1').send(new DescribeClustersCommand({}))).Clusters ?? []
+    const { Backups } = await createClient('eu-west-1').send(
       new DescribeBackupsCommand({ Filters: { backupIds: [clone?.SourceBackupId ?? ''] } }),
     )
     expect(Backups).toHaveLength(1)
@@ -148,54 +152,56 @@ describe('DescribeBackups', () => {
       SourceCluster: 'cluster-aaaaaaaaaaa',
       BackupState: 'READY',
     })
-    const original = await client('us-east-1').send(
+    const original = await createClient('us-east-1').send(
       new DescribeBackupsCommand({ Filters: { backupIds: [copy?.SourceBackup ?? ''] } }),
     )
     expect(original.Backups).toHaveLength(1)
     expect(original.Backups?.[0]).toMatchObject({ ClusterId: 'cluster-aaaaaaaaaaa' })
     expect(original.Backups?.[0]).not.toHaveProperty('SourceBackup', expect.anything())
     expect(original.Backups?.[0]?.CreateTimestamp).toEqual(copy?.CreateTimestamp)
-    const copies = await client('eu-west-1').send(
+    const copies = await createClient('eu-west-1').send(
       new DescribeBackupsCommand({ Filters: { sourceBackupIds: [copy?.SourceBackup ?? ''] } }),
     )
     expect(copies.Backups?.map(({ BackupId }) => BackupId)).toEqual([clone?.SourceBackupId])
   })
 
   test("DescribeBackups lists another account's backup only with Shared", async () => {
-    const other = client('eu-west-2', otherAccount())
-    const [clone] = (await other.send(new DescribeClustersCommand({}))).Clusters ?? []
+    const otherAccountClient = createClient('eu-west-2', otherAccountCredentials())
+    const [clone] = (await otherAccountClient.send(new DescribeClustersCommand({}))).Clusters ?? []
     expect(clone?.ClusterId).toBe('cluster-ccccccccccc')
     expect(clone?.Certificates?.ClusterCertificate).toBeUndefined()
     const input = { Filters: { backupIds: [clone?.SourceBackupId ?? ''] } }
-    expect((await other.send(new DescribeBackupsCommand(input))).Backups).toEqual([])
+    expect((await otherAccountClient.send(new DescribeBackupsCommand(input))).Backups).toEqual([])
     const shared = { ...input, Shared: true }
-    const { Backups } = await other.send(new DescribeBackupsCommand(shared))
+    const { Backups } = await otherAccountClient.send(new DescribeBackupsCommand(shared))
     expect(Backups?.[0]).toMatchObject({
       SourceCluster: 'cluster-aaaaaaaaaaa',
       SourceRegion: 'us-east-1',
     })
-    expect((await client('eu-west-2').send(new DescribeClustersCommand({}))).Clusters).toEqual([])
+    expect(
+      (await createClient('eu-west-2').send(new DescribeClustersCommand({}))).Clusters,
+    ).toEqual([])
   })
 })
 
 describe('credentials', () => {
   test("AssumeRole is denied for an account that isn't in the fleet", async () => {
     const credentials = fromTemporaryCredentials({
-      masterCredentials: keys(),
+      masterCredentials: fleetCredentials(),
       params: { RoleArn: 'arn:aws:iam::999999999999:role/audit', RoleSessionName: 'test' },
       clientConfig: { region: 'eu-west-2', endpoint: sim.ready.endpoint },
     })
     expect(
-      await refusal(client('eu-west-2', credentials).send(new DescribeClustersCommand({}))),
+      await outcomeOf(createClient('eu-west-2', credentials).send(new DescribeClustersCommand({}))),
     ).toContain('not authorized to perform: sts:AssumeRole')
   })
 
   test('a request with an unknown access key is rejected', async () => {
-    const unknownCaller = client('us-east-1', {
+    const unknownCaller = createClient('us-east-1', {
       accessKeyId: 'AKIAQQQQQQQQQQQQQQQQ',
       secretAccessKey: 'x',
     })
-    expect(await refusal(unknownCaller.send(new DescribeClustersCommand({})))).toMatch(
+    expect(await outcomeOf(unknownCaller.send(new DescribeClustersCommand({})))).toMatch(
       /^UnrecognizedClientException: /,
     )
   })
@@ -224,8 +230,8 @@ describe('credentials', () => {
 })
 
 describe('AWS faults', () => {
-  function ask(region = 'us-east-1') {
-    return client(region).send(new DescribeClustersCommand({}))
+  function describeClusters(region = 'us-east-1') {
+    return createClient(region).send(new DescribeClustersCommand({}))
   }
 
   test.each([
@@ -237,11 +243,11 @@ describe('AWS faults', () => {
     ],
   ])('%s with --times fails that many calls', async (kind, message) => {
     await sim.fault(kind, '--times', '2')
-    expect([await refusal(ask()), await refusal(ask()), await refusal(ask())]).toEqual([
-      message,
-      message,
-      'answered',
-    ])
+    expect([
+      await outcomeOf(describeClusters()),
+      await outcomeOf(describeClusters()),
+      await outcomeOf(describeClusters()),
+    ]).toEqual([message, message, 'answered'])
   })
 
   test.each([
@@ -249,94 +255,93 @@ describe('AWS faults', () => {
     ['region-not-enabled', 'UnrecognizedClientException: '],
   ])('%s affects one Region until --off', async (kind, message) => {
     await sim.fault(kind, '--region', 'eu-west-1')
-    expect(await refusal(ask('eu-west-1'))).toContain(message)
-    expect(await refusal(ask('us-east-1'))).toBe('answered')
+    expect(await outcomeOf(describeClusters('eu-west-1'))).toContain(message)
+    expect(await outcomeOf(describeClusters('us-east-1'))).toBe('answered')
     await sim.fault(kind, '--region', 'eu-west-1', '--off')
-    expect(await refusal(ask('eu-west-1'))).toBe('answered')
+    expect(await outcomeOf(describeClusters('eu-west-1'))).toBe('answered')
   })
 
   test('aws-reset makes a call of the SDK fail', async () => {
     await sim.fault('aws-reset', '--times', '1')
-    expect(await refusal(ask())).not.toBe('answered')
-    expect(await refusal(ask())).toBe('answered')
+    expect(await outcomeOf(describeClusters())).not.toBe('answered')
+    expect(await outcomeOf(describeClusters())).toBe('answered')
   })
 
   test('aws-delay holds back the calls to one Region until --off', async () => {
     await sim.fault('aws-delay', '--ms', '3600000', '--region', 'eu-west-1')
-    const held = refusal(ask('eu-west-1'))
-    await ask('us-east-1')
+    const delayedCall = outcomeOf(describeClusters('eu-west-1'))
+    await describeClusters('us-east-1')
     await sim.fault('aws-delay', '--off')
-    const later = ask('eu-west-1').then(() => 'the later call')
-    expect(await Promise.race([held, later])).toBe('the later call')
+    const laterCall = describeClusters('eu-west-1').then(() => 'the later call')
+    expect(await Promise.race([delayedCall, laterCall])).toBe('the later call')
   })
 
   test('DescribeClusters reflects the faults cluster-state and added', async () => {
     const cluster = ['--cluster', 'cluster-bbbbbbbbbbb']
     await sim.fault('cluster-state', ...cluster, '--state', 'UPDATE_IN_PROGRESS')
-    expect((await ask('eu-west-1')).Clusters?.[0]?.State).toBe('UPDATE_IN_PROGRESS')
+    expect((await describeClusters('eu-west-1')).Clusters?.[0]?.State).toBe('UPDATE_IN_PROGRESS')
     await sim.fault('cluster-state', ...cluster, '--off')
     const { hsms } = await sim.fault('added', ...cluster)
-    const grown = (await ask('eu-west-1')).Clusters?.[0]
-    expect([grown?.State, grown?.Hsms?.length, grown?.Hsms?.[2]?.HsmId]).toEqual([
-      'ACTIVE',
-      3,
-      hsms[0],
-    ])
+    const grownCluster = (await describeClusters('eu-west-1')).Clusters?.[0]
+    expect(grownCluster?.State).toBe('ACTIVE')
+    expect(grownCluster?.Hsms?.length).toBe(3)
+    expect(grownCluster?.Hsms?.[2]?.HsmId).toBe(hsms[0])
     await sim.fault('added', ...cluster, '--off')
-    expect((await ask('eu-west-1')).Clusters?.[0]?.Hsms).toHaveLength(2)
+    expect((await describeClusters('eu-west-1')).Clusters?.[0]?.Hsms).toHaveLength(2)
   })
 
   test("DescribeClusters reflects degraded, and shows a replaced HSM's new ID only with --aws-too", async () => {
     const [hsm] = (await sim.state()).hsms.filter(
       ({ clusterId }) => clusterId === 'cluster-bbbbbbbbbbb',
     )
-    const chosen = ['--hsm', hsm?.hsmId ?? '']
-    async function reported() {
-      return (await ask('eu-west-1')).Clusters?.[0]?.Hsms?.[0]
+    const hsmFlags = ['--hsm', hsm?.hsmId ?? '']
+    async function describeFirstHsm() {
+      return (await describeClusters('eu-west-1')).Clusters?.[0]?.Hsms?.[0]
     }
-    await sim.fault('degraded', ...chosen)
-    expect((await reported())?.State).toBe('DEGRADED')
-    await sim.fault('degraded', ...chosen, '--off')
-    await sim.fault('replaced', ...chosen)
-    expect(await reported()).toMatchObject({ State: 'ACTIVE', HsmId: hsm?.hsmId })
-    await sim.fault('replaced', ...chosen, '--off')
-    const { hsms } = await sim.fault('replaced', ...chosen, '--aws-too')
-    expect((await reported())?.HsmId).toBe(hsms[0])
-    await sim.fault('replaced', ...chosen, '--aws-too', '--off')
-    expect((await reported())?.HsmId).toBe(hsm?.hsmId)
+    await sim.fault('degraded', ...hsmFlags)
+    expect((await describeFirstHsm())?.State).toBe('DEGRADED')
+    await sim.fault('degraded', ...hsmFlags, '--off')
+    await sim.fault('replaced', ...hsmFlags)
+    expect(await describeFirstHsm()).toMatchObject({ State: 'ACTIVE', HsmId: hsm?.hsmId })
+    await sim.fault('replaced', ...hsmFlags, '--off')
+    const { hsms } = await sim.fault('replaced', ...hsmFlags, '--aws-too')
+    expect((await describeFirstHsm())?.HsmId).toBe(hsms[0])
+    await sim.fault('replaced', ...hsmFlags, '--aws-too', '--off')
+    expect((await describeFirstHsm())?.HsmId).toBe(hsm?.hsmId)
   })
 })
 
-function keys() {
+function fleetCredentials() {
   return {
     accessKeyId: sim.env['AWS_ACCESS_KEY_ID'] ?? '',
     secretAccessKey: sim.env['AWS_SECRET_ACCESS_KEY'] ?? '',
   }
 }
 
-function client(
+function createClient(
   region: string,
-  credentials: CloudHSMV2ClientConfig['credentials'] = keys(),
+  credentials: CloudHSMV2ClientConfig['credentials'] = fleetCredentials(),
 ): CloudHSMV2Client {
-  const made = new CloudHSMV2Client({
+  const client = new CloudHSMV2Client({
     region,
     endpoint: sim.ready.endpoint,
     credentials,
     maxAttempts: 1,
   })
-  clients.push(made)
-  return made
+  clients.push(client)
+  return client
 }
 
-function otherAccount() {
+function otherAccountCredentials() {
   return fromTemporaryCredentials({
-    masterCredentials: keys(),
+    masterCredentials: fleetCredentials(),
     params: { RoleArn: `arn:aws:iam::${OTHER_ACCOUNT}:role/audit`, RoleSessionName: 'test' },
     clientConfig: { region: 'eu-west-2', endpoint: sim.ready.endpoint },
   })
 }
 
-async function refusal(call: Promise<unknown>): Promise<string> {
+/** Returns the name and message of a call's error, or `answered` if it succeeds. */
+async function outcomeOf(call: Promise<unknown>): Promise<string> {
   try {
     await call
   } catch (error) {
@@ -345,7 +350,9 @@ async function refusal(call: Promise<unknown>): Promise<string> {
   return 'answered'
 }
 
-/** A well-formed header. The simulator reads the scope and doesn't recompute the signature. */
+/**
+ * Returns a well-formed header. The simulator reads the scope and doesn't recompute the signature.
+ */
 function signature(service: string): string {
   const scope = `AKIAKFJKNDQ2CP2USMX5/20260101/us-east-1/${service}/aws4_request`
   return `AWS4-HMAC-SHA256 Credential=${scope}, SignedHeaders=host, Signature=${'0'.repeat(64)}`

@@ -2,13 +2,13 @@ import { CloudHSMV2 } from '@aws-sdk/client-cloudhsm-v2'
 import { expect, test } from '@jest/globals'
 import type { Switches } from '../../../src/simulator/core/switches.js'
 import { simulate } from '../../harness/simulator.js'
-import { A, ADMIN, B, changeTo, runProgram } from '../support/cloudhsm-cli.js'
+import { A, ADMIN, B, changePasswordCommand, runProgram } from '../support/cloudhsm-cli.js'
 
 const [US, EU] = ['us-east-1', 'eu-west-1']
-const NEVER = { provisionMs: 3_600_000 }
+const NEVER_FINISHES = { provisionMs: 3_600_000 }
 
-/** A has one HSM, and its clone B is cold. */
-async function open(switches: Partial<Switches> = {}) {
+/** Starts a fleet in which cluster A has one HSM and its clone B is cold. */
+async function startFleet(switches: Partial<Switches> = {}) {
   const family = {
     name: 'payments',
     users: [
@@ -42,7 +42,8 @@ async function open(switches: Partial<Switches> = {}) {
     firstCluster: async (region: string) => (await aws(region).describeClusters()).Clusters?.[0],
     latestBackup: async (region: string) =>
       (await aws(region).describeBackups()).Backups?.[0]?.BackupId,
-    changeOnA: (password: string) => runProgram(cloudhsmCli, changeTo(password).split(' '), ADMIN),
+    changeOnA: (password: string) =>
+      runProgram(cloudhsmCli, changePasswordCommand(password).split(' '), ADMIN),
     listKeys: async (clusterId: string, password: string) => {
       const env = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: `app_crypto:${password}` }
       return (await runProgram(cloudhsmCli, ['key', 'list', '--cluster-id', clusterId], env)).stdout
@@ -52,20 +53,20 @@ async function open(switches: Partial<Switches> = {}) {
 }
 
 test('a cold cluster starts with the users and keys of its backup', async () => {
-  await using fleet = await open()
+  await using fleet = await startFleet()
   await fleet.changeOnA('TEST-new-1')
   await fleet.createHsm(EU, B)
   expect(await fleet.listKeys(B, 'TEST-old-1')).toContain('signing')
 })
 
 test('the fault added starts a cold cluster too', async () => {
-  await using fleet = await open()
+  await using fleet = await startFleet()
   await fleet.sim.fault('added', '--cluster', B)
   expect(await fleet.listKeys(B, 'TEST-old-1')).toContain('signing')
 })
 
 test('a cluster is active while its first HSM is created, and refuses a second one', async () => {
-  await using fleet = await open(NEVER)
+  await using fleet = await startFleet(NEVER_FINISHES)
   await fleet.createHsm(EU, B)
   const Hsms = [{ State: 'CREATE_IN_PROGRESS', AvailabilityZone: 'eu-west-1b' }]
   expect(await fleet.firstCluster(EU)).toMatchObject({ State: 'ACTIVE', Hsms })
@@ -73,30 +74,30 @@ test('a cluster is active while its first HSM is created, and refuses a second o
 })
 
 test('each CreateHsm makes an HSM, up to the quota', async () => {
-  await using fleet = await open()
+  await using fleet = await startFleet()
   for (let made = 0; made < 6; made += 1) await fleet.createHsm(EU, B)
   await expect(fleet.createHsm(EU, B)).rejects.toThrow('limit of 6')
 })
 
 test('CreateHsm needs a subnet in its zone, and a backup', async () => {
-  await using fleet = await open()
+  await using fleet = await startFleet()
   await expect(fleet.createHsm(EU, B, 'd')).rejects.toThrow('no subnet')
   await fleet.aws(EU).deleteBackup({ BackupId: await fleet.latestBackup(EU) })
   await expect(fleet.createHsm(EU, B)).rejects.toThrow('no backup')
 })
 
 test('an emptied cluster comes back with its last users, at a new address', async () => {
-  await using fleet = await open()
+  await using fleet = await startFleet()
   await fleet.changeOnA('TEST-new-1')
-  const [old] = (await fleet.sim.state()).hsms
-  await fleet.aws(US).deleteHsm({ ClusterId: A, HsmId: old?.hsmId })
+  const [oldHsm] = (await fleet.sim.state()).hsms
+  await fleet.aws(US).deleteHsm({ ClusterId: A, HsmId: oldHsm?.hsmId })
   expect(await fleet.firstCluster(US)).toMatchObject({ State: 'ACTIVE', Hsms: [] })
-  expect((await fleet.createHsm(US, A))?.EniIp).not.toBe(old?.eniIp)
+  expect((await fleet.createHsm(US, A))?.EniIp).not.toBe(oldHsm?.eniIp)
   expect(await fleet.listKeys(A, 'TEST-new-1')).toContain('signing')
 })
 
 test('a cluster from a copied backup is a clone with the users of that day', async () => {
-  await using fleet = await open()
+  await using fleet = await startFleet()
   await fleet.changeOnA('TEST-that-day')
   await fleet.sim.fault('backed-up', '--cluster', A)
   await fleet.changeOnA('TEST-today')

@@ -11,7 +11,9 @@ test('a promoted replica is listed for a while, and only the others follow the o
   createReplicated()
   secrets.promote(secretIn('eu'))
   put('two')
-  expect([read('eu'), read('ap'), statusOf('eu')]).toEqual(['one', 'two', 'InSync'])
+  expect(read('eu')).toBe('one')
+  expect(read('ap')).toBe('two')
+  expect(statusOf('eu')).toBe('InSync')
   now += 1000
   expect(statusOf('eu')).toBe('unlisted')
 })
@@ -47,7 +49,8 @@ test('removing a Region deletes its copy, even a promoted one that is still list
   createReplicated()
   secrets.promote(secretIn('eu'))
   secrets.removeRegions(secretIn('us'), ['eu', 'ap'])
-  expect([read('eu'), read('ap')]).toEqual(['missing', 'missing'])
+  expect(read('eu')).toBe('missing')
+  expect(read('ap')).toBe('missing')
   expect(() => secrets.removeRegions(secretIn('us'), ['eu'])).toThrow("isn't replicated")
 })
 

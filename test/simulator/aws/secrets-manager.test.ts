@@ -9,8 +9,8 @@ const [T1, T2, T3] = ['1', '2', '3'].map((digit) => digit.repeat(32)) as [string
 describe('the simulated Secrets Manager', () => {
   let sim: RunningFleet
   let region = 0
-  /** Each test gets its own Region, so that it doesn't see the secrets of other tests. */
-  function fresh(): SecretsManager {
+  /** Returns a client for an unused Region, so that a test doesn't see other tests' secrets. */
+  function clientInNewRegion(): SecretsManager {
     region += 1
     return new SecretsManager(accessTo(sim, `eu-west-${region}`))
   }
@@ -27,10 +27,10 @@ describe('the simulated Secrets Manager', () => {
       VersionStages,
     })
   }
-  async function labels(client: SecretsManager) {
+  async function readLabels(client: SecretsManager) {
     return (await client.describeSecret({ SecretId: ID })).VersionIdsToStages ?? {}
   }
-  function move(client: SecretsManager, VersionStage: string, from?: string, to?: string) {
+  function moveLabel(client: SecretsManager, VersionStage: string, from?: string, to?: string) {
     return client.updateSecretVersionStage({
       SecretId: ID,
       VersionStage,
@@ -40,12 +40,12 @@ describe('the simulated Secrets Manager', () => {
   }
 
   test('a secret is found by name, ARN or partial ARN, but only in its Region', async () => {
-    const client = fresh()
+    const client = clientInNewRegion()
     const { ARN } = await client.createSecret({ Name: ID, SecretString: 'one' })
     for (const SecretId of [ID, ARN, ARN?.slice(0, -7)]) {
       expect((await client.getSecretValue({ SecretId })).SecretString).toBe('one')
     }
-    await expect(fresh().describeSecret({ SecretId: ID })).rejects.toMatchObject({
+    await expect(clientInNewRegion().describeSecret({ SecretId: ID })).rejects.toMatchObject({
       name: 'ResourceNotFoundException',
     })
     await expect(client.createSecret({ Name: ID })).rejects.toMatchObject({
@@ -54,18 +54,18 @@ describe('the simulated Secrets Manager', () => {
   })
 
   test("a secret's first version gets AWSCURRENT, whatever label is requested", async () => {
-    const client = fresh()
+    const client = clientInNewRegion()
     await client.createSecret({ Name: ID })
-    expect(await labels(client)).toEqual({})
+    expect(await readLabels(client)).toEqual({})
     await expect(client.getSecretValue({ SecretId: ID })).rejects.toMatchObject({
       name: 'ResourceNotFoundException',
     })
     await put(client, T1, 'one', 'AWSPENDING')
-    expect(await labels(client)).toEqual({ [T1]: ['AWSPENDING', 'AWSCURRENT'] })
+    expect(await readLabels(client)).toEqual({ [T1]: ['AWSPENDING', 'AWSCURRENT'] })
   })
 
   test('moving AWSCURRENT requires the version that has it, which then gets AWSPREVIOUS', async () => {
-    const client = fresh()
+    const client = clientInNewRegion()
     await client.createSecret({ Name: ID, SecretString: 'one', ClientRequestToken: T1 })
     await put(client, T2, 'two', 'AWSPENDING')
     for (const [from, to] of [
@@ -73,16 +73,16 @@ describe('the simulated Secrets Manager', () => {
       [T2, T2],
       [T1, undefined],
     ] as const) {
-      await expect(move(client, 'AWSCURRENT', from, to)).rejects.toMatchObject({
+      await expect(moveLabel(client, 'AWSCURRENT', from, to)).rejects.toMatchObject({
         name: 'InvalidParameterException',
       })
     }
-    await expect(move(client, 'AWSCURRENT', T1, T3)).rejects.toMatchObject({
+    await expect(moveLabel(client, 'AWSCURRENT', T1, T3)).rejects.toMatchObject({
       name: 'ResourceNotFoundException',
     })
-    await move(client, 'AWSCURRENT', T1, T2)
-    await move(client, 'AWSPENDING', T2)
-    expect(await labels(client)).toEqual({ [T1]: ['AWSPREVIOUS'], [T2]: ['AWSCURRENT'] })
+    await moveLabel(client, 'AWSCURRENT', T1, T2)
+    await moveLabel(client, 'AWSPENDING', T2)
+    expect(await readLabels(client)).toEqual({ [T1]: ['AWSPREVIOUS'], [T2]: ['AWSCURRENT'] })
     const previous = { SecretId: ID, VersionStage: 'AWSPREVIOUS' }
     expect((await client.getSecretValue(previous)).SecretString).toBe('one')
     const both = {
@@ -96,7 +96,7 @@ describe('the simulated Secrets Manager', () => {
   })
 
   test("a replica refuses writes, and its primary can't be deleted", async () => {
-    const [primary, replica] = [fresh(), fresh()]
+    const [primary, replica] = [clientInNewRegion(), clientInNewRegion()]
     await primary.createSecret({ Name: ID, AddReplicaRegions: [{ Region: `eu-west-${region}` }] })
     const refused = { name: 'InvalidParameterException' }
     await expect(put(replica, T1, 'one', 'AWSCURRENT')).rejects.toMatchObject(refused)
@@ -104,7 +104,7 @@ describe('the simulated Secrets Manager', () => {
   })
 
   test("PutSecretValue rejects a value that exceeds AWS's limit", async () => {
-    const client = fresh()
+    const client = clientInNewRegion()
     await client.createSecret({ Name: ID })
     await expect(put(client, T1, 'x'.repeat(65_537), 'AWSPENDING')).rejects.toMatchObject({
       name: 'ValidationException',

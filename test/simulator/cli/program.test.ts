@@ -173,9 +173,11 @@ describe('state and check', () => {
       Array(5).fill(true),
     )
     const wrong = await check('CU:app_crypto', 'TEST-wrong-1')
-    expect([wrong.exitCode, JSON.parse(wrong.stdout).hsms[0].match]).toEqual([6, false])
+    expect(wrong.exitCode).toBe(6)
+    expect(JSON.parse(wrong.stdout).hsms[0].match).toBe(false)
     const missing = await check('CU:unknown', 'TEST-old-1')
-    expect([missing.exitCode, JSON.parse(missing.stdout).hsms[0].match]).toEqual([6, null])
+    expect(missing.exitCode).toBe(6)
+    expect(JSON.parse(missing.stdout).hsms[0].match).toBeNull()
   })
 
   test('check rejects a literal password without printing it', async () => {
@@ -245,7 +247,8 @@ describe('env', () => {
 
   test('env without a running simulator prints only an error', async () => {
     const { exitCode, stderr, stdout } = await run(['env', '--dir', home])
-    expect([exitCode, stdout]).toEqual([3, ''])
+    expect(exitCode).toBe(3)
+    expect(stdout).toBe('')
     expect(stderr).toBe(
       `Error: no simulator is running in ${home}\nStart one:\n  lockstep-sim start --dir ${home}\nCode: NOT_RUNNING\n`,
     )

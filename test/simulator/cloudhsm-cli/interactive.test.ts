@@ -9,7 +9,7 @@ import {
   runProgram,
   writeCliConfig,
 } from '../support/cloudhsm-cli.js'
-import { TypedSession } from '../support/typed-session.js'
+import { TerminalSession } from '../support/terminal-session.js'
 
 let cli: CliRunner
 beforeAll(async () => {
@@ -19,8 +19,8 @@ beforeAll(async () => {
 afterAll(() => cli.stop())
 
 const LOGIN = 'login --username admin --role admin'
-async function logIn(session: TypedSession, more = ''): Promise<string> {
-  await session.run(`${LOGIN}${more}`, /\nEnter password:$/)
+async function logIn(session: TerminalSession, extraOptions = ''): Promise<string> {
+  await session.run(`${LOGIN}${extraOptions}`, /\nEnter password:$/)
   return session.run('TEST-officer-1', CLI_PROMPT)
 }
 
@@ -90,7 +90,7 @@ describe('interactive mode', () => {
   })
 
   test('interactive mode exits if the config has several clusters and there is no default', async () => {
-    const session = cli.type('interactive', '--config', cli.config)
+    const session = cli.startOnTerminal('interactive', '--config', cli.config)
     expect(await session.ended).toBe(1)
     expect(session.transcript).toContain('multiple clusters provided in configuration file')
   })
@@ -101,17 +101,17 @@ describe('login', () => {
     const session = await cli.open('--cluster-id', B)
     const [, , , hsm] = (await cli.sim.state()).hsms
     await cli.sim.fault('refuse-login', '--hsm', hsm?.hsmId ?? '', '--nth', '1')
-    async function sessions() {
+    async function countAdminSessions() {
       return (await cli.sim.state()).hsms
         .filter(({ clusterId }) => clusterId === B)
         .map(({ users }) => users[0]?.sessions)
     }
-    const before = await sessions()
+    const before = await countAdminSessions()
     const refused = await logIn(session)
     expect(refused).toContain('"error_code": 1')
-    expect(await sessions()).toEqual(before)
+    expect(await countAdminSessions()).toEqual(before)
     expect(await logIn(session)).toContain('"error_code": 0')
-    expect(await sessions()).toEqual(before.map((count) => (count ?? 0) + 1))
+    expect(await countAdminSessions()).toEqual(before.map((count) => (count ?? 0) + 1))
     await cli.sim.fault('refuse-login', '--hsm', hsm?.hsmId ?? '', '--off')
     await session.quit()
   })
@@ -129,7 +129,7 @@ describe('interactive mode without a terminal', () => {
   test('CloudHSM CLI asks for a password on the terminal while commands come from a pipe', async () => {
     const { cloudhsmCli } = cli.sim.ready
     const script = `printf '${LOGIN}\\nlogout\\n' | '${cloudhsmCli}' interactive --config '${cli.config}' --cluster-id ${A}`
-    const session = new TypedSession('/bin/sh', ['-c', script])
+    const session = new TerminalSession('/bin/sh', ['-c', script])
     await session.expect(/Enter password:$/)
     session.write('TEST-officer-1\r')
     expect(await session.ended).toBe(0)

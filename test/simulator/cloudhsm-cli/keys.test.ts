@@ -23,43 +23,45 @@ afterEach(async () => {
  * Runs a command without a client config.
  * @returns its `data`
  */
-async function as(user: keyof typeof PASSWORDS, line: string, clusterId = A) {
+async function runAs(user: keyof typeof PASSWORDS, line: string, clusterId = A) {
   const env = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: `${user}:${PASSWORDS[user]}` }
   const args = [...line.split(' '), '--cluster-id', clusterId]
   return JSON.parse((await runProgram(sim?.ready.cloudhsmCli ?? '', args, env)).stdout).data
 }
 
-async function labelsOf(user: keyof typeof PASSWORDS, clusterId = A): Promise<string[]> {
-  const { matched_keys } = await as(user, 'key list', clusterId)
+async function listLabels(user: keyof typeof PASSWORDS, clusterId = A): Promise<string[]> {
+  const { matched_keys } = await runAs(user, 'key list', clusterId)
   return matched_keys.map((key: { attributes: { label: string } }) => key.attributes.label)
 }
 
-async function infoOf(user: keyof typeof PASSWORDS) {
-  return (await as(user, 'key list --filter attr.label=signing -v')).matched_keys[0]['key-info']
+async function readKeyInfo(user: keyof typeof PASSWORDS) {
+  return (await runAs(user, 'key list --filter attr.label=signing -v')).matched_keys[0]['key-info']
 }
 
 test('a user sees a private key only while it is shared with it, and only in that cluster', async () => {
   sim = await simulate(fleetWith([SIGNING]))
-  expect(await labelsOf('app_batch')).toEqual(['signing-public'])
-  expect(await as('app_crypto', `key share ${TO_BATCH}`)).toEqual({
+  expect(await listLabels('app_batch')).toEqual(['signing-public'])
+  expect(await runAs('app_crypto', `key share ${TO_BATCH}`)).toEqual({
     message: 'Key shared successfully',
   })
-  expect(await labelsOf('app_batch')).toContain('signing')
-  expect(await labelsOf('app_batch', B)).toEqual(['signing-public'])
-  expect(await as('app_crypto', `key unshare ${TO_BATCH}`)).toEqual({
+  expect(await listLabels('app_batch')).toContain('signing')
+  expect(await listLabels('app_batch', B)).toEqual(['signing-public'])
+  expect(await runAs('app_crypto', `key unshare ${TO_BATCH}`)).toEqual({
     message: 'Key unshared successfully',
   })
-  expect(await labelsOf('app_batch')).toEqual(['signing-public'])
+  expect(await listLabels('app_batch')).toEqual(['signing-public'])
 })
 
 test('only the owner shares or deletes, one key at a time, and only with a crypto user that exists', async () => {
   sim = await simulate(fleetWith([{ ...SIGNING, sharedWith: ['app_batch'] }]))
-  expect(await as('app_batch', `key unshare ${TO_BATCH}`)).toMatch(/Only the owner/)
-  expect(await as('app_batch', 'key delete --filter attr.label=signing')).toMatch(/Only the owner/)
+  expect(await runAs('app_batch', `key unshare ${TO_BATCH}`)).toMatch(/Only the owner/)
+  expect(await runAs('app_batch', 'key delete --filter attr.label=signing')).toMatch(
+    /Only the owner/,
+  )
   expect(
-    await as('app_crypto', `key share ${TO_BATCH.replace('label=signing', 'token=true')}`),
+    await runAs('app_crypto', `key share ${TO_BATCH.replace('label=signing', 'token=true')}`),
   ).toMatch(/Refine/)
-  expect(await as('app_crypto', `key share ${TO_BATCH.replace('app_batch', 'admin')}`)).toMatch(
+  expect(await runAs('app_crypto', `key share ${TO_BATCH.replace('app_batch', 'admin')}`)).toMatch(
     /does not exist/,
   )
 })
@@ -75,24 +77,24 @@ test('the owner or an admin replicates a key that all HSMs of the source have', 
   await sim.fault('extra-key', '--hsm', hsmId, '--user', 'CU:app_crypto')
   expect(await replicate({})).toMatch(/not synchronized/)
   await sim.fault('extra-key', '--cluster', A, '--user', 'CU:app_crypto')
-  const other = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'app_batch:TEST-old-2' }
-  expect(await replicate(other)).toBe('No key matches the filter')
-  expect(await labelsOf('app_crypto', B)).toEqual([])
+  const otherUserEnv = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'app_batch:TEST-old-2' }
+  expect(await replicate(otherUserEnv)).toBe('No key matches the filter')
+  expect(await listLabels('app_crypto', B)).toEqual([])
   expect(await replicate({})).toMatchObject({ message: 'Successfully replicated key' })
-  expect(await labelsOf('app_crypto', B)).toEqual(['made-in-us-east-1'])
+  expect(await listLabels('app_crypto', B)).toEqual(['made-in-us-east-1'])
 })
 
 test('with one HSM and the key availability check, key list is refused', async () => {
   sim = await simulate(fleetWith([SIGNING], { cliDiscovery: false }))
   const config = await writeCliConfig(sim, [A], 1)
-  expect(await as('app_crypto', `key list --config ${config}`)).toMatch(/at least 2 HSMs/)
+  expect(await runAs('app_crypto', `key list --config ${config}`)).toMatch(/at least 2 HSMs/)
 })
 
 test('key list has pages of ten', async () => {
   sim = await simulate(fleetWith([{ ...SIGNING, type: 'aes', count: 12 }]))
-  const first = await as('app_crypto', 'key list')
+  const first = await runAs('app_crypto', 'key list')
   expect(first).toMatchObject({ total_key_count: 12, returned_key_count: 10, next_token: '10' })
-  expect(await as('app_crypto', 'key list --starting-token 10')).toEqual({
+  expect(await runAs('app_crypto', 'key list --starting-token 10')).toEqual({
     matched_keys: [11, 12].map((n) => ({
       'key-reference': expect.any(String),
       attributes: { label: `signing-${n}` },
@@ -104,26 +106,26 @@ test('key list has pages of ten', async () => {
 
 test('a generated key has its shares, and exists only in its cluster', async () => {
   sim = await simulate(fleetWith([]))
-  await as(
+  await runAs(
     'app_batch',
     'key generate-symmetric aes --label data --key-length-bytes 32 --share-crypto-users app_crypto',
   )
-  expect(await labelsOf('app_crypto')).toEqual(['data'])
-  expect(await labelsOf('app_batch', B)).toEqual([])
+  expect(await listLabels('app_crypto')).toEqual(['data'])
+  expect(await listLabels('app_batch', B)).toEqual([])
 })
 
 test('a share that fails on one HSM is inconsistent until it is repeated, and an added HSM gets it', async () => {
   sim = await simulate(fleetWith([SIGNING]))
   async function coverage() {
-    return (await infoOf('app_crypto'))['shared-users'][0]['key-coverage']
+    return (await readKeyInfo('app_crypto'))['shared-users'][0]['key-coverage']
   }
   await sim.fault('partial', '--cluster', A, '--operation', 'share', '--count', '1')
-  expect(await as('app_crypto', `key share ${TO_BATCH}`)).toBe(
+  expect(await runAs('app_crypto', `key share ${TO_BATCH}`)).toBe(
     'Key share failed on 1 of 3 connections',
   )
   expect(await coverage()).toBe('inconsistent')
   await sim.fault('partial', '--off', '--cluster', A)
-  await as('app_crypto', `key share ${TO_BATCH}`)
+  await runAs('app_crypto', `key share ${TO_BATCH}`)
   await sim.fault('added', '--cluster', A)
   expect(await coverage()).toBe('full')
 })
@@ -135,8 +137,8 @@ test.each([
   sim = await simulate(
     fleetWith([{ ...SIGNING, sharedWith: ['app_batch'] }], { sharedUserSeesUsers }),
   )
-  expect((await infoOf('app_batch'))['key-owners']).toHaveLength(owners)
-  expect((await infoOf('app_crypto'))['key-owners']).toHaveLength(1)
+  expect((await readKeyInfo('app_batch'))['key-owners']).toHaveLength(owners)
+  expect((await readKeyInfo('app_crypto'))['key-owners']).toHaveLength(1)
 })
 
 test.each([

@@ -5,7 +5,7 @@ import {
   ADMIN,
   B,
   CliRunner,
-  changeTo,
+  changePasswordCommand,
   cliFleet,
   replicateCommand,
   runProgram,
@@ -24,15 +24,16 @@ beforeAll(async () => {
 afterAll(() => cli.stop())
 
 // Each test starts with a password of its own on all HSMs.
-let password = 0
-let now = ''
+let testCount = 0
+let currentPassword = ''
 beforeEach(async () => {
-  password += 1
-  now = `TEST-now-${password}`
-  for (const cluster of [A, B]) await cli.run(changeTo(now).replace(A, cluster))
+  testCount += 1
+  currentPassword = `TEST-now-${testCount}`
+  for (const cluster of [A, B])
+    await cli.run(changePasswordCommand(currentPassword).replace(A, cluster))
 })
 
-async function list(cluster = A) {
+async function listUsers(cluster = A) {
   const { answer } = await cli.run(`user list --cluster-id ${cluster}`, {})
   return (answer?.data as { users: Record<string, unknown>[] }).users
 }
@@ -63,7 +64,7 @@ describe('reading', () => {
     const [hsm = ''] = hsmIds
     await cli.sim.fault('missing-user', '--hsm', hsm, '--user', 'CU:app_batch')
     await cli.sim.fault('failures', '--hsm', hsm, '--user', 'CU:with_key', '--count', '5')
-    const users = await list()
+    const users = await listUsers()
     await cli.sim.fault('missing-user', '--hsm', hsm, '--user', 'CU:app_batch', '--off')
     await cli.sim.fault('failures', '--hsm', hsm, '--user', 'CU:with_key', '--off')
     expect(users.find(({ username }) => username === 'app_batch')).toMatchObject({
@@ -88,7 +89,8 @@ describe('reading', () => {
       ...ADMIN,
       CLOUDHSM_PIN: 'admin:TEST-wrong-1',
     })
-    expect([code, answer?.error_code]).toEqual([1, 1])
+    expect(code).toBe(1)
+    expect(answer?.error_code).toBe(1)
     const { hsms } = await cli.sim.state()
     expect(hsms.map(({ users }) => users[0]?.failures)).toEqual([1, 1, 1, 0, 0])
   })
@@ -97,17 +99,26 @@ describe('reading', () => {
 describe('changing', () => {
   test('user change-password rejects a wrong role, a short password and a colon', async () => {
     const unknown = { error_code: 1, data: 'Specified user does not exist' }
-    expect((await cli.run(changeTo('TEST-new-12', 'app_crypto', 'admin'))).answer).toEqual(unknown)
+    expect(
+      (await cli.run(changePasswordCommand('TEST-new-12', 'app_crypto', 'admin'))).answer,
+    ).toEqual(unknown)
     for (const bad of ['TEST-12', 'TEST:with-colon'])
-      expect((await cli.run(changeTo(bad))).answer?.error_code).toBe(1)
-    expect(await cli.matches('CU:app_crypto', now)).toEqual([true, true, true, true, true])
+      expect((await cli.run(changePasswordCommand(bad))).answer?.error_code).toBe(1)
+    expect(await cli.matches('CU:app_crypto', currentPassword)).toEqual([
+      true,
+      true,
+      true,
+      true,
+      true,
+    ])
   })
 
   test('user change-password fails if one of three HSMs refuses, but changes the other two', async () => {
     await cli.sim.fault('partial', '--cluster', A, '--operation', 'change', '--count', '1')
-    const { answer, code } = await cli.run(changeTo('TEST-new-12'))
+    const { answer, code } = await cli.run(changePasswordCommand('TEST-new-12'))
     await cli.sim.fault('partial', '--cluster', A, '--operation', 'change', '--count', '1', '--off')
-    expect([code, answer?.error_code]).toEqual([1, 1])
+    expect(code).toBe(1)
+    expect(answer?.error_code).toBe(1)
     expect(answer?.data).toBe('HSM Error: operation failed')
     expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual([
       false,
@@ -140,9 +151,11 @@ describe('changing', () => {
       data: { username: 'carol', role: 'crypto-user' },
     })
     expect((await cli.run(create)).answer).toEqual({ error_code: 1, data: 'User already exists' })
-    const gone = await cli.run(`user delete --username carol --role crypto-user --cluster-id ${A}`)
-    expect(gone.answer?.error_code).toBe(0)
-    expect((await list()).map(({ username }) => username)).not.toContain('carol')
+    const deletion = await cli.run(
+      `user delete --username carol --role crypto-user --cluster-id ${A}`,
+    )
+    expect(deletion.answer?.error_code).toBe(0)
+    expect((await listUsers()).map(({ username }) => username)).not.toContain('carol')
   })
 })
 
@@ -155,10 +168,18 @@ describe('user replicate', () => {
   }
 
   test('user replicate fails for different attributes, an inconsistent source and an unknown user', async () => {
-    const [hsm = '', , , there = ''] = hsmIds
-    await cli.sim.fault('failures', '--hsm', there, '--user', 'CU:app_crypto', '--count', '5')
+    const [hsm = '', , , destinationHsm = ''] = hsmIds
+    await cli.sim.fault(
+      'failures',
+      '--hsm',
+      destinationHsm,
+      '--user',
+      'CU:app_crypto',
+      '--count',
+      '5',
+    )
     expect((await cli.run(replicateCommand())).answer).toEqual(failedOn(1, 2))
-    await cli.sim.fault('failures', '--hsm', there, '--user', 'CU:app_crypto', '--off')
+    await cli.sim.fault('failures', '--hsm', destinationHsm, '--user', 'CU:app_crypto', '--off')
     await cli.sim.fault('missing-user', '--hsm', hsm, '--user', 'CU:app_batch')
     const inconsistent = {
       error_code: 1,
@@ -196,13 +217,18 @@ describe('user replicate', () => {
 describe('errors', () => {
   test("in limited-write mode, users can't be changed", async () => {
     await cli.sim.fault('limited-write', '--cluster', A)
-    const refused = [
-      await cli.run(changeTo('TEST-new-12')),
-      await cli.run(replicateCommand('app_crypto', 'crypto-user', B, A)),
-    ]
+    const change = await cli.run(changePasswordCommand('TEST-new-12'))
+    const replication = await cli.run(replicateCommand('app_crypto', 'crypto-user', B, A))
     await cli.sim.fault('limited-write', '--cluster', A, '--off')
-    expect(refused.map(({ code }) => code)).toEqual([1, 1])
-    expect(await cli.matches('CU:app_crypto', now)).toEqual([true, true, true, true, true])
+    expect(change.code).toBe(1)
+    expect(replication.code).toBe(1)
+    expect(await cli.matches('CU:app_crypto', currentPassword)).toEqual([
+      true,
+      true,
+      true,
+      true,
+      true,
+    ])
   })
 
   test('a missing or unknown --cluster-id is an error without JSON', async () => {
@@ -226,9 +252,9 @@ describe('errors', () => {
       stdout: '',
       stderr: 'Error: "Config key hostname has invalid value"\n',
     })
-    const moved = { LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG: cli.config }
+    const configEnv = { LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG: cli.config }
     expect(
-      (await runProgram(cloudhsmCli, ['user', 'list', '--cluster-id', A], moved)).answer
+      (await runProgram(cloudhsmCli, ['user', 'list', '--cluster-id', A], configEnv)).answer
         ?.error_code,
     ).toBe(0)
   })

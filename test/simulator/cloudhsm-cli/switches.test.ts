@@ -5,13 +5,13 @@ import {
   B,
   CLI_PROMPT,
   CliRunner,
-  changeTo,
+  changePasswordCommand,
   cliFleet,
   replicateCommand,
   runProgram,
   writeCliConfig,
 } from '../support/cloudhsm-cli.js'
-import { TypedSession, writeCmuConfig } from '../support/typed-session.js'
+import { TerminalSession, writeCmuConfig } from '../support/terminal-session.js'
 
 let cli: CliRunner
 afterEach(() => cli.stop())
@@ -20,13 +20,18 @@ async function start(
   behaviour: object,
   {
     clusters = [A, B],
-    listed = 9,
-    types,
-    more,
-  }: { clusters?: string[]; listed?: number; types?: string[]; more?: object[] } = {},
+    hsmsPerCluster = 9,
+    hsmTypes,
+    extraUsers,
+  }: {
+    clusters?: string[]
+    hsmsPerCluster?: number
+    hsmTypes?: string[]
+    extraUsers?: object[]
+  } = {},
 ): Promise<CliRunner> {
-  const sim = await simulate(cliFleet(behaviour, more, types))
-  cli = new CliRunner(sim, await writeCliConfig(sim, clusters, listed))
+  const sim = await simulate(cliFleet(behaviour, extraUsers, hsmTypes))
+  cli = new CliRunner(sim, await writeCliConfig(sim, clusters, hsmsPerCluster))
   return cli
 }
 
@@ -41,7 +46,9 @@ describe('switches of CloudHSM CLI', () => {
     await session.run('login --username admin --role admin --password TEST-officer-1', CLI_PROMPT)
     const [hsm] = (await runner.sim.state()).hsms
     await runner.sim.fault('busy', '--hsm', hsm?.hsmId ?? '')
-    expect(await session.run(changeTo('TEST-new-12'), CLI_PROMPT)).toContain(`"data": "${text}"`)
+    expect(await session.run(changePasswordCommand('TEST-new-12'), CLI_PROMPT)).toContain(
+      `"data": "${text}"`,
+    )
     expect(await runner.matches('CU:app_crypto', 'TEST-new-12')).toEqual([
       false,
       true,
@@ -52,8 +59,8 @@ describe('switches of CloudHSM CLI', () => {
   })
 
   test('with cliDiscovery off, only the HSMs in the config are used', async () => {
-    await start({ cliDiscovery: false }, { listed: 1 })
-    await cli.run(changeTo('TEST-new-12'))
+    await start({ cliDiscovery: false }, { hsmsPerCluster: 1 })
+    await cli.run(changePasswordCommand('TEST-new-12'))
     expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual([
       true,
       false,
@@ -105,9 +112,9 @@ describe('switches of CloudHSM CLI', () => {
       '--config',
       config,
     ]
-    const ran = await runProgram(sim.ready.cloudhsmCli, args, {}, 'TEST-officer-1\n')
-    expect(ran.code).toBe(0)
-    expect(ran[cliPromptStream]).toMatch(/^Enter password:\n/)
+    const result = await runProgram(sim.ready.cloudhsmCli, args, {}, 'TEST-officer-1\n')
+    expect(result.code).toBe(0)
+    expect(result[cliPromptStream]).toMatch(/^Enter password:\n/)
   })
 
   test('with cliSerialNumbers equal, hsm-info shows one number for each HSM', async () => {
@@ -120,7 +127,9 @@ describe('switches of CloudHSM CLI', () => {
     await start({ cliTimeoutMs: 300 })
     const [hsm] = (await cli.sim.state()).hsms
     await cli.sim.fault('die-after', '--hsm', hsm?.hsmId ?? '', '--operation', 'change')
-    expect((await cli.run(changeTo('TEST-new-12'))).answer?.data).toBe('HSM is disconnected')
+    expect((await cli.run(changePasswordCommand('TEST-new-12'))).answer?.data).toBe(
+      'HSM is disconnected',
+    )
   })
 
   test('cliVersion removes user replicate before 5.15, and multiple clusters before 5.12', async () => {
@@ -146,7 +155,7 @@ describe('HSM types and MFA', () => {
     await cli.sim.fault('joining', '--cluster', B)
     const info = await cli.run(`cluster hsm-info --cluster-id ${B}`, {})
     expect((info.answer?.data as { hsms: object[] }).hsms).toHaveLength(2)
-    expect((await cli.run(changeTo('TEST-joined-1').replace(A, B))).code).toBe(0)
+    expect((await cli.run(changePasswordCommand('TEST-joined-1').replace(A, B))).code).toBe(0)
     await cli.sim.fault('joining', '--cluster', B, '--off')
     expect(await cli.matches('CU:app_crypto', 'TEST-joined-1')).toEqual([
       false,
@@ -163,7 +172,7 @@ describe('HSM types and MFA', () => {
   })
 
   test('user replicate works from hsm1.medium to hsm2m.medium, but not in reverse', async () => {
-    await start({}, { types: ['hsm1.medium', 'hsm2m.medium'] })
+    await start({}, { hsmTypes: ['hsm1.medium', 'hsm2m.medium'] })
     expect(
       (await cli.run(replicateCommand('app_crypto', 'crypto-user', A, B))).answer?.error_code,
     ).toBe(0)
@@ -182,7 +191,7 @@ describe('HSM types and MFA', () => {
         ...entry,
         port,
       }))
-      const session = new TypedSession(sim.ready.managementUtility, [config])
+      const session = new TerminalSession(sim.ready.managementUtility, [config])
       expect(await session.ended).toBe(1)
       expect(session.transcript).toMatch(/failed:Connection re/)
     }
@@ -190,9 +199,12 @@ describe('HSM types and MFA', () => {
 
   test("a user with MFA is listed with it, and can't log in with only its password", async () => {
     const mfa = { type: 'CU', name: 'with_factor', password: 'TEST-factor-1', twoFactor: true }
-    await start({}, { more: [mfa] })
-    const own = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'with_factor:TEST-factor-1' }
-    expect((await cli.run(changeTo('TEST-own-12', 'with_factor'), own)).answer?.error_code).toBe(1)
+    await start({}, { extraUsers: [mfa] })
+    const mfaUserEnv = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'with_factor:TEST-factor-1' }
+    expect(
+      (await cli.run(changePasswordCommand('TEST-own-12', 'with_factor'), mfaUserEnv)).answer
+        ?.error_code,
+    ).toBe(1)
     const users = (await cli.sim.state()).hsms.flatMap((hsm) =>
       hsm.users.filter(({ name }) => name === 'with_factor'),
     )

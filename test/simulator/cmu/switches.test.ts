@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises'
 import { afterEach, describe, expect, jest, test } from '@jest/globals'
 import { type RunningFleet, simulate } from '../../harness/simulator.js'
-import { PROMPT, TypedSession, writeCmuConfig } from '../support/typed-session.js'
+import { CMU_PROMPT, TerminalSession, writeCmuConfig } from '../support/terminal-session.js'
 
-function fleet(behaviour: object, more: object = {}): object {
+function fleet(behaviour: object, overrides: object = {}): object {
   return {
     version: 1,
     families: [
@@ -24,12 +24,12 @@ function fleet(behaviour: object, more: object = {}): object {
       },
     ],
     behaviour,
-    ...more,
+    ...overrides,
   }
 }
 
 let sim: RunningFleet | null = null
-const sessions: TypedSession[] = []
+const sessions: TerminalSession[] = []
 afterEach(async () => {
   jest.useRealTimers()
   await Promise.all(sessions.splice(0).map((session) => session.kill()))
@@ -39,15 +39,15 @@ afterEach(async () => {
 
 async function start(
   behaviour: object,
-  more: object = {},
+  overrides: object = {},
 ): Promise<{ sim: RunningFleet; addresses: string[] }> {
-  sim = await simulate(fleet(behaviour, more))
+  sim = await simulate(fleet(behaviour, overrides))
   return { sim, addresses: (await sim.state()).hsms.map(({ eniIp }) => eniIp) }
 }
 
-async function opened(behaviour: object): Promise<TypedSession> {
+async function startCmu(behaviour: object): Promise<TerminalSession> {
   const { addresses, sim } = await start(behaviour)
-  const session = await TypedSession.open(sim, addresses)
+  const session = await TerminalSession.openCmu(sim, addresses)
   sessions.push(session)
   return session
 }
@@ -58,13 +58,13 @@ describe('switches of CMU', () => {
     ['spaced', 'aws-cloudhsm> ', 'server 0> '],
     ['wide', 'aws-cloudhsm >', 'server 0 >'],
   ])('promptStyle %s sets the prompts of both modes', async (promptStyle, global, server) => {
-    const session = await opened({ promptStyle })
+    const session = await startCmu({ promptStyle })
     expect(session.transcript.split('\n').at(-1)).toBe(global)
     expect((await session.run('server 0')).split('\n').at(-1)).toBe(server)
   })
 
   test("switches change CMU's banner, mode text and success lines", async () => {
-    const session = await opened({
+    const session = await startCmu({
       ignoringE2eLine: true,
       e2eLines: false,
       modeText: 'E2E',
@@ -82,7 +82,7 @@ describe('switches of CMU', () => {
   })
 
   test('switches change the wording of the caution, createUser and syncUser', async () => {
-    const session = await opened({
+    const session = await startCmu({
       cautionWording: 'cav',
       cautionBlankLine: true,
       createUserWording: 'sentence',
@@ -100,7 +100,7 @@ describe('switches of CMU', () => {
   })
 
   test('with syncRefusalLine off, syncUser fails without a reason', async () => {
-    const session = await opened({ syncUserExisting: 'refuse', syncRefusalLine: false })
+    const session = await startCmu({ syncUserExisting: 'refuse', syncRefusalLine: false })
     await session.login('CO', 'admin', 'TEST-officer-1')
     await session.run('server 0')
     expect(await session.run('syncUser 3 1')).toBe(
@@ -111,7 +111,7 @@ describe('switches of CMU', () => {
   test('with unreachableEndsUtility off, CMU starts despite an unreachable server', async () => {
     const { addresses, sim } = await start({ unreachableEndsUtility: false })
     await sim.fault('unreachable', '--hsm', (await sim.state()).hsms[0]?.hsmId ?? '')
-    const session = await TypedSession.open(sim, addresses)
+    const session = await TerminalSession.openCmu(sim, addresses)
     sessions.push(session)
     expect(session.transcript).toContain('failed:Connection refused\r\n')
     expect(session.transcript).not.toContain('exiting...')
@@ -128,9 +128,9 @@ describe('switches of CMU', () => {
         ? entry
         : { ...entry, e2e_encryption: { enable: 'yes', owner_cert_path: sim.ready.control } },
     )
-    const session = new TypedSession(sim.ready.managementUtility, [config])
+    const session = new TerminalSession(sim.ready.managementUtility, [config])
     sessions.push(session)
-    await session.expect(PROMPT)
+    await session.expect(CMU_PROMPT)
     expect(session.transcript).toContain(
       `Server 0(${addresses[0]}) is in unencrypted mode now...\r\n`,
     )
@@ -144,8 +144,8 @@ describe('switches of CMU', () => {
 describe('latency', () => {
   test("an HSM runs one operation at a time, each after the fleet's latency", async () => {
     const { addresses, sim } = await start({}, { latencyMs: { default: 0, list: 1_000 } })
-    const first = await TypedSession.open(sim, addresses.slice(0, 1))
-    const second = await TypedSession.open(sim, addresses.slice(0, 1))
+    const first = await TerminalSession.openCmu(sim, addresses.slice(0, 1))
+    const second = await TerminalSession.openCmu(sim, addresses.slice(0, 1))
     sessions.push(first, second)
     jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
     const answers = Promise.all([first.run('listUsers'), second.run('listUsers')])
@@ -161,7 +161,7 @@ describe('latency', () => {
   test("a slow HSM doesn't delay another one", async () => {
     const { addresses, sim } = await start({})
     const [busy, free] = await Promise.all(
-      addresses.map((address) => TypedSession.open(sim, [address])),
+      addresses.map((address) => TerminalSession.openCmu(sim, [address])),
     )
     if (!busy || !free) throw new Error('no sessions')
     sessions.push(busy, free)

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { type RunningFleet, simulate } from '../../harness/simulator.js'
-import { PROMPT, TypedSession, writeCmuConfig } from '../support/typed-session.js'
+import { CMU_PROMPT, TerminalSession, writeCmuConfig } from '../support/terminal-session.js'
 
 const users = [
   { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
@@ -38,7 +38,7 @@ const fleet = {
 
 let sim: RunningFleet
 let addresses: string[]
-let used = 0
+let usedPairs = 0
 
 beforeAll(async () => {
   sim = await simulate(fleet)
@@ -46,9 +46,9 @@ beforeAll(async () => {
 })
 afterAll(() => sim.stop())
 
-function pair(): [string, string] {
-  const [source, destination] = [addresses[used], addresses[PAIRS + used]]
-  used += 1
+function nextHsmPair(): [string, string] {
+  const [source, destination] = [addresses[usedPairs], addresses[PAIRS + usedPairs]]
+  usedPairs += 1
   if (!source || !destination) throw new Error('more tests than pairs of HSMs')
   return [source, destination]
 }
@@ -69,8 +69,8 @@ async function hasPassword(
 
 describe('CMU on a terminal', () => {
   test('CMU prints its banner, and connects to and numbers the servers in config order', async () => {
-    const [a, b] = pair()
-    const session = await TypedSession.open(sim, [a, b])
+    const [a, b] = nextHsmPair()
+    const session = await TerminalSession.openCmu(sim, [a, b])
     expect(
       session.transcript.replaceAll('\r\n', '\n'),
     ).toBe(`Connecting to the server(s), it may take time
@@ -92,7 +92,7 @@ aws-cloudhsm>`)
   })
 
   test('CMU echoes input, but not a hidden password that arrives in pieces', async () => {
-    const session = await TypedSession.open(sim, pair())
+    const session = await TerminalSession.openCmu(sim, nextHsmPair())
     session.write('loginHSM CO ad')
     await session.expect(/loginHSM CO ad$/)
     await session.run('min -hpswd', /Enter password:$/)
@@ -107,7 +107,7 @@ aws-cloudhsm>`)
   })
 
   test('CMU uses input that was typed ahead as answers', async () => {
-    const session = await TypedSession.open(sim, pair())
+    const session = await TerminalSession.openCmu(sim, nextHsmPair())
     await session.login('CO', 'admin', 'TEST-officer-1')
     const text = await session.run(
       'changePswd CU app_crypto TEST-new-1\rlistUsers\ry',
@@ -120,7 +120,7 @@ aws-cloudhsm>`)
   })
 
   test('CMU erases a character at Backspace and the line at Ctrl-U', async () => {
-    const session = await TypedSession.open(sim, pair())
+    const session = await TerminalSession.openCmu(sim, nextHsmPair())
     expect(await session.run('server 9\u007f0', /server0>$/)).toContain("Server is in 'E2' mode...")
     session.write('rubbish\u0015exit\r')
     await session.expect(/aws-cloudhsm>$/)
@@ -128,19 +128,22 @@ aws-cloudhsm>`)
   })
 
   test('CMU exits at Ctrl-D and at Ctrl-C', async () => {
-    const addresses = pair()
+    const addresses = nextHsmPair()
     const [first, second] = await Promise.all([
-      TypedSession.open(sim, addresses),
-      TypedSession.open(sim, addresses),
+      TerminalSession.openCmu(sim, addresses),
+      TerminalSession.openCmu(sim, addresses),
     ])
     first.write('\u0004')
     second.write('list\u0003')
-    expect(await Promise.all([first.ended, second.ended])).toEqual([0, 130])
+    expect({ ctrlD: await first.ended, ctrlC: await second.ended }).toEqual({
+      ctrlD: 0,
+      ctrlC: 130,
+    })
   })
 
   test('state with counters shows the operations that CMU sent', async () => {
-    const [a, b] = pair()
-    const session = await TypedSession.open(sim, [a])
+    const [a, b] = nextHsmPair()
+    const session = await TerminalSession.openCmu(sim, [a])
     await session.run('listUsers')
     await session.login('CU', 'app_crypto', 'TEST-wrong-1')
     const { hsms } = await sim.state({ counters: true })
@@ -153,8 +156,8 @@ aws-cloudhsm>`)
 
 describe('CMU commands', () => {
   test('listUsers shows a table per server without a login', async () => {
-    const [a, b] = pair()
-    const session = await TypedSession.open(sim, [a, b])
+    const [a, b] = nextHsmPair()
+    const session = await TerminalSession.openCmu(sim, [a, b])
     const text = await session.run('listU')
     const rows = text.split('\n').map((line) => line.trim().split(/\s+/).join(' '))
     expect(rows).toEqual([
@@ -177,9 +180,9 @@ describe('CMU commands', () => {
   })
 
   test('info shows the HSM ID and the logged-in user', async () => {
-    const [a, b] = pair()
+    const [a, b] = nextHsmPair()
     const { hsmId } = (await sim.state()).hsms.find(({ eniIp }) => eniIp === b) ?? {}
-    const session = await TypedSession.open(sim, [a, b])
+    const session = await TerminalSession.openCmu(sim, [a, b])
     const before = await session.run('info server 1')
     expect(before.split('\n')[2]?.split(/\t+| \t/)).toEqual([
       '1',
@@ -199,8 +202,8 @@ describe('CMU commands', () => {
   })
 
   test('changePswd changes every server in global mode and one in server mode', async () => {
-    const [a, b] = pair()
-    const session = await TypedSession.open(sim, [a, b])
+    const [a, b] = nextHsmPair()
+    const session = await TerminalSession.openCmu(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
     const all = await session.change('CU', 'app_crypto', 'TEST-new-1')
     expect(all).toBe(
@@ -215,17 +218,15 @@ describe('CMU commands', () => {
     expect(session.transcript).toContain(
       'cluster. AWS does NOT synchronize these changes automatically with the \r\n',
     )
-    expect([
-      await hasPassword(a, 'CU:app_crypto', 'TEST-new-1'),
-      await hasPassword(b, 'CU:app_crypto', 'TEST-new-2'),
-    ]).toEqual([true, true])
+    expect(await hasPassword(a, 'CU:app_crypto', 'TEST-new-1')).toBe(true)
+    expect(await hasPassword(b, 'CU:app_crypto', 'TEST-new-2')).toBe(true)
     await session.run('exit', /aws-cloudhsm>$/)
     await session.quit()
   })
 
   test('changePswd changes nothing after n, or if the passwords differ', async () => {
-    const [a, b] = pair()
-    const session = await TypedSession.open(sim, [a, b])
+    const [a, b] = nextHsmPair()
+    const session = await TerminalSession.openCmu(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
     await session.run('changePswd CU app_crypto TEST-new-1', /\(y\/n\)\?$/)
     expect(await session.run('n')).toBe('n\naws-cloudhsm>')
@@ -237,11 +238,11 @@ describe('CMU commands', () => {
   })
 
   test('after changePswd fails, R retries, I skips the server and A stops without a rollback', async () => {
-    const [a, b] = pair()
+    const [a, b] = nextHsmPair()
     const ids = (await sim.state()).hsms
       .filter(({ eniIp }) => eniIp === a || eniIp === b)
       .map(({ hsmId }) => hsmId)
-    const session = await TypedSession.open(sim, [a, b])
+    const session = await TerminalSession.openCmu(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
     await sim.fault('logged-in', '--user', 'CU:app_crypto', '--hsm', `${ids[1]}`)
     const menu = /Retry\/Ignore\/Abort\?\(R\/I\/A\):$/
@@ -250,26 +251,22 @@ describe('CMU commands', () => {
     expect(first).toContain(`changePswd success on server 0(${a})\n${failure}`)
     expect(await session.run('R', menu)).toBe(`R\n${failure}`)
     expect(await session.run('A')).toBe('A\naws-cloudhsm>')
-    expect([
-      await hasPassword(a, 'CU:app_crypto', 'TEST-new-1'),
-      await hasPassword(b, 'CU:app_crypto', 'TEST-old-1'),
-    ]).toEqual([true, true])
+    expect(await hasPassword(a, 'CU:app_crypto', 'TEST-new-1')).toBe(true)
+    expect(await hasPassword(b, 'CU:app_crypto', 'TEST-old-1')).toBe(true)
     // Now the first server fails and is skipped.
     await sim.fault('logged-in', '--user', 'CU:app_crypto', '--hsm', `${ids[1]}`, '--off')
     await sim.fault('logged-in', '--user', 'CU:app_crypto', '--hsm', `${ids[0]}`)
     await session.change('CU', 'app_crypto', 'TEST-new-2', menu)
     expect(await session.run('I')).toBe(`I\nchangePswd success on server 1(${b})\naws-cloudhsm>`)
-    expect([
-      await hasPassword(a, 'CU:app_crypto', 'TEST-new-1'),
-      await hasPassword(b, 'CU:app_crypto', 'TEST-new-2'),
-    ]).toEqual([true, true])
+    expect(await hasPassword(a, 'CU:app_crypto', 'TEST-new-1')).toBe(true)
+    expect(await hasPassword(b, 'CU:app_crypto', 'TEST-new-2')).toBe(true)
     await session.quit()
   })
 
   test("deleteUser doesn't ask for confirmation, and B restores the user after a failure", async () => {
-    const [a, b] = pair()
+    const [a, b] = nextHsmPair()
     const { hsmId } = (await sim.state()).hsms.find(({ eniIp }) => eniIp === b) ?? {}
-    const session = await TypedSession.open(sim, [a, b])
+    const session = await TerminalSession.openCmu(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
     await sim.fault('logged-in', '--user', 'CU:app_batch', '--hsm', `${hsmId}`)
     const before = await sim.state()
@@ -286,8 +283,8 @@ describe('CMU commands', () => {
   })
 
   test('createUser creates a user, and fails if the name is taken', async () => {
-    const [a, b] = pair()
-    const session = await TypedSession.open(sim, [a, b])
+    const [a, b] = nextHsmPair()
+    const session = await TerminalSession.openCmu(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
     await session.run('createUser CU joe TEST-joe-1', /\(y\/n\)\?$/)
     expect(await session.run('y')).toContain(
@@ -302,7 +299,7 @@ describe('CMU commands', () => {
   })
 
   test('CMU accepts an unambiguous abbreviation, and rejects a command in the wrong mode', async () => {
-    const session = await TypedSession.open(sim, pair())
+    const session = await TerminalSession.openCmu(sim, nextHsmPair())
     expect(await session.run('li')).toContain(
       'li: ambiguous command, could be listTokens, listUsers, listAttributes\n',
     )
@@ -315,7 +312,7 @@ describe('CMU commands', () => {
       'loginHSM <user-type> <user-name> <password | -hpswd>',
     )
     await session.run('server 0', /server0>$/)
-    expect(await session.run('quit', PROMPT)).toContain(
+    expect(await session.run('quit', CMU_PROMPT)).toContain(
       'quit: command is available only in global mode\n',
     )
     await session.kill()
@@ -323,7 +320,10 @@ describe('CMU commands', () => {
 })
 
 describe('CMU without a terminal', () => {
-  function piped(config: string, input: string): Promise<{ output: string; code: number | null }> {
+  function runWithPipes(
+    config: string,
+    input: string,
+  ): Promise<{ output: string; code: number | null }> {
     return new Promise((resolve) => {
       const child = spawn(sim.ready.managementUtility, [config], {
         env: {},
@@ -339,8 +339,8 @@ describe('CMU without a terminal', () => {
   }
 
   test('CMU reads commands from a pipe', async () => {
-    const [a, b] = pair()
-    const { code, output } = await piped(
+    const [a, b] = nextHsmPair()
+    const { code, output } = await runWithPipes(
       await writeCmuConfig(sim.dir, [a, b]),
       'loginHSM CO admin TEST-officer-1\nlogoutHSM\nquit\n',
     )
@@ -350,7 +350,7 @@ describe('CMU without a terminal', () => {
   })
 
   test('CMU exits before the first prompt if its config is missing or invalid', async () => {
-    expect(await piped('/nonexistent.cfg', '')).toEqual({
+    expect(await runWithPipes('/nonexistent.cfg', '')).toEqual({
       code: 1,
       output: 'Failed to open the configuration file /nonexistent.cfg\n',
     })
@@ -358,7 +358,7 @@ describe('CMU without a terminal', () => {
       ...entry,
       port: 'many',
     }))
-    expect(await piped(config, '')).toEqual({
+    expect(await runWithPipes(config, '')).toEqual({
       code: 1,
       output: `Failed to parse the configuration file ${config}: servers[0]: no port\n`,
     })
@@ -371,7 +371,7 @@ describe('CMU without a terminal', () => {
       name: `server${index}`,
       enable: index === 0 ? 'no' : 'yes',
     }))
-    const { output } = await piped(config, 'quit\n')
+    const { output } = await runWithPipes(config, 'quit\n')
     expect(output).toContain(`Connecting to server 'server1': hostname '${b}', port 2225...\n`)
     expect(output).toContain('E2E enabled on server 0(server1)\n')
     expect(output).not.toContain("'server0'")

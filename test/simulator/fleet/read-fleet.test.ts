@@ -213,17 +213,21 @@ describe('valid fleet files', () => {
 
   test('the users of a cluster or an HSM override those of the family', () => {
     const drifted = readFleet(fleetFixture('drifted.yaml'))
-    const [without, other] = clusterOf(drifted, 'cluster-bbbbbbbbbbb').hsms
-    expect(without?.users.map(({ name }) => name)).toEqual(['admin', 'app_user', 'app_crypto'])
-    expect(other?.users.map(({ id, name }) => [id, name])).toEqual([
-      [1, 'admin'],
-      [2, 'app_user'],
-      [3, 'app_crypto'],
-      [9, 'app_batch'],
+    const [hsmWithoutBatch, hsmWithOtherId] = clusterOf(drifted, 'cluster-bbbbbbbbbbb').hsms
+    expect(hsmWithoutBatch?.users.map(({ name }) => name)).toEqual([
+      'admin',
+      'app_user',
+      'app_crypto',
     ])
-    const lost = clusterOf(drifted, 'cluster-ddddddddddd').sourceBackupId
-    expect(lost).toMatch(/^backup-[2-7a-z]{11}$/)
-    expect(drifted.backups.some(({ backupId }) => backupId === lost)).toBe(false)
+    expect(hsmWithOtherId?.users.map(({ id, name }) => ({ id, name }))).toEqual([
+      { id: 1, name: 'admin' },
+      { id: 2, name: 'app_user' },
+      { id: 3, name: 'app_crypto' },
+      { id: 9, name: 'app_batch' },
+    ])
+    const purgedBackupId = clusterOf(drifted, 'cluster-ddddddddddd').sourceBackupId
+    expect(purgedBackupId).toMatch(/^backup-[2-7a-z]{11}$/)
+    expect(drifted.backups.some(({ backupId }) => backupId === purgedBackupId)).toBe(false)
   })
 
   test.each(readdirSync(dirname(fleetFixture('x'))))('the fixture %s is valid', (name) => {

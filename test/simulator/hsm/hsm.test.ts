@@ -54,7 +54,7 @@ const USERS = [
   user(4, 'CU', 'app_batch', 'TEST-old-2'),
 ]
 
-/** Doesn't validate the type, so that tests can send a wrong one. */
+/** Splits `TYPE:name`. It doesn't validate the type, so that tests can send a wrong one. */
 function parseUser(text: string) {
   const [type = '', name = ''] = text.split(':')
   return { type, name }
@@ -64,17 +64,17 @@ function withPassword(text: string, password: string) {
   return { ...parseUser(text), password }
 }
 
-function adminSession(hsm: SimulatedHsm): Session {
+function openAdminSession(hsm: SimulatedHsm): Session {
   const session = hsm.openSession()
   expect(hsm.login(session, withPassword('CO:admin', 'TEST-officer-1')).ok).toBe(true)
   return session
 }
 
-function reason(reply: HsmReply<object>): string {
+function outcomeOf(reply: HsmReply<object>): string {
   return reply.ok ? 'done' : reply.status.text
 }
 
-function find(hsm: SimulatedHsm, name: string): User {
+function getUser(hsm: SimulatedHsm, name: string): User {
   const found = hsm.users.find((entry) => entry.name === name)
   if (!found) throw new Error(`no user ${name}`)
   return found
@@ -88,30 +88,29 @@ describe('logins', () => {
     }
     hsm.conditions.staleClients.set(
       'CU:app_crypto',
-      find(hsm, 'app_crypto').password as PasswordHash,
+      getUser(hsm, 'app_crypto').password as PasswordHash,
     )
-    expect([logIn('TEST-old-1'), find(hsm, 'app_crypto').locked]).toEqual([true, false])
-    const other = hsmWith()
-    other.conditions.staleClients.set('CU:app_crypto', hashPassword('TEST-older-1'))
-    expect(other.login(other.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')).ok).toBe(
-      true,
-    )
-    expect([find(other, 'app_crypto').locked, find(other, 'app_batch').locked]).toEqual([
-      true,
-      false,
-    ])
+    expect(logIn('TEST-old-1')).toBe(true)
+    expect(getUser(hsm, 'app_crypto').locked).toBe(false)
+    const staleHsm = hsmWith()
+    staleHsm.conditions.staleClients.set('CU:app_crypto', hashPassword('TEST-older-1'))
+    expect(
+      staleHsm.login(staleHsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')).ok,
+    ).toBe(true)
+    expect(getUser(staleHsm, 'app_crypto').locked).toBe(true)
+    expect(getUser(staleHsm, 'app_batch').locked).toBe(false)
   })
 
   test('a login ignores the case of the name, but not of the type', () => {
     const hsm = hsmWith()
-    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:APP_crypto', 'TEST-old-1')))).toBe(
-      'done',
-    )
     expect(
-      reason(hsm.login(hsm.openSession(), withPassword('cu:app_crypto', 'TEST-old-1'))),
+      outcomeOf(hsm.login(hsm.openSession(), withPassword('CU:APP_crypto', 'TEST-old-1'))),
+    ).toBe('done')
+    expect(
+      outcomeOf(hsm.login(hsm.openSession(), withPassword('cu:app_crypto', 'TEST-old-1'))),
     ).toContain("doesn't exist")
     expect(
-      reason(hsm.login(hsm.openSession(), withPassword('CO:app_crypto', 'TEST-old-1'))),
+      outcomeOf(hsm.login(hsm.openSession(), withPassword('CO:app_crypto', 'TEST-old-1'))),
     ).toContain("doesn't exist")
   })
 
@@ -119,38 +118,40 @@ describe('logins', () => {
     const hsm = hsmWith()
     for (let attempt = 1; attempt <= 5; attempt += 1) {
       expect(
-        reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-wrong-1'))),
+        outcomeOf(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-wrong-1'))),
       ).toBe('HSM Error: RET_USER_LOGIN_FAILURE')
-      expect(find(hsm, 'app_crypto')).toMatchObject({ failures: attempt, locked: attempt === 5 })
+      expect(getUser(hsm, 'app_crypto')).toMatchObject({ failures: attempt, locked: attempt === 5 })
     }
-    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')))).toBe(
-      'HSM Error: RET_USER_LOGIN_FAILURE',
-    )
-    expect(find(hsm, 'app_crypto')).toMatchObject({ failures: 5, locked: true })
+    expect(
+      outcomeOf(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1'))),
+    ).toBe('HSM Error: RET_USER_LOGIN_FAILURE')
+    expect(getUser(hsm, 'app_crypto')).toMatchObject({ failures: 5, locked: true })
   })
 
   test('a password change by an admin unlocks the user', () => {
     const hsm = hsmWith()
-    hsm.setFailures(find(hsm, 'app_crypto'), 5)
+    hsm.setFailures(getUser(hsm, 'app_crypto'), 5)
     expect(
-      reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1'))),
+      outcomeOf(
+        changePassword(hsm, openAdminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1')),
+      ),
     ).toBe('done')
-    expect(find(hsm, 'app_crypto')).toMatchObject({ failures: 0, locked: false })
-    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
-      'done',
-    )
+    expect(getUser(hsm, 'app_crypto')).toMatchObject({ failures: 0, locked: false })
+    expect(
+      outcomeOf(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-new-1'))),
+    ).toBe('done')
   })
 
   test.each([
     [true, 0],
     [false, 3],
-  ])('with loginResetsFailures %s, a successful login leaves %i failures', (loginResetsFailures, left) => {
+  ])('with loginResetsFailures %s, a successful login leaves %i failures', (loginResetsFailures, remainingFailures) => {
     const hsm = hsmWith({ loginResetsFailures })
-    hsm.setFailures(find(hsm, 'app_crypto'), 3)
-    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')))).toBe(
-      'done',
-    )
-    expect(find(hsm, 'app_crypto').failures).toBe(left)
+    hsm.setFailures(getUser(hsm, 'app_crypto'), 3)
+    expect(
+      outcomeOf(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1'))),
+    ).toBe('done')
+    expect(getUser(hsm, 'app_crypto').failures).toBe(remainingFailures)
   })
 
   test("checking a password doesn't count as a login", () => {
@@ -158,7 +159,7 @@ describe('logins', () => {
     expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-wrong-1')).toBe(false)
     expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
     expect(hsm.matches(parseUser('CU:unknown'), 'TEST-old-1')).toBeNull()
-    expect(find(hsm, 'app_crypto').failures).toBe(0)
+    expect(getUser(hsm, 'app_crypto').failures).toBe(0)
     expect(hsm.logins.size).toBe(0)
   })
 
@@ -167,10 +168,10 @@ describe('logins', () => {
     const [first, second] = [hsm.openSession(), hsm.openSession()]
     hsm.login(first, withPassword('CU:app_crypto', 'TEST-old-1'))
     hsm.login(second, withPassword('CU:app_crypto', 'TEST-old-1'))
-    expect(hsm.sessionCount(find(hsm, 'app_crypto'))).toBe(2)
+    expect(hsm.sessionCount(getUser(hsm, 'app_crypto'))).toBe(2)
     hsm.logout(first)
     hsm.closeSession(second)
-    expect(hsm.sessionCount(find(hsm, 'app_crypto'))).toBe(0)
+    expect(hsm.sessionCount(getUser(hsm, 'app_crypto'))).toBe(0)
   })
 })
 
@@ -179,30 +180,30 @@ describe('password changes', () => {
     const hsm = hsmWith()
     const session = hsm.openSession()
     expect(
-      reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1'))),
+      outcomeOf(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1'))),
     ).toContain('not permitted')
     hsm.login(session, withPassword('CU:app_crypto', 'TEST-old-1'))
     expect(
-      reason(changePassword(hsm, session, withPassword('CU:app_batch', 'TEST-new-1'))),
+      outcomeOf(changePassword(hsm, session, withPassword('CU:app_batch', 'TEST-new-1'))),
     ).toContain('not permitted')
-    expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
-      'done',
-    )
+    expect(
+      outcomeOf(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1'))),
+    ).toBe('done')
   })
 
   test('an HSM refuses to change or delete a user that has any open session', () => {
     const hsm = hsmWith()
-    const session = adminSession(hsm)
+    const session = openAdminSession(hsm)
     const refusal = 'HSM Error: Deletion or Changing password of a logged in User is denied'
     hsm.conditions.applicationSessions.set('CU:app_batch', 1)
     hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1'))
-    expect(reason(changePassword(hsm, session, withPassword('CU:app_batch', 'TEST-new-1')))).toBe(
-      refusal,
-    )
-    expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
-      refusal,
-    )
-    expect(reason(deleteUser(hsm, session, parseUser('CU:app_crypto')))).toBe(refusal)
+    expect(
+      outcomeOf(changePassword(hsm, session, withPassword('CU:app_batch', 'TEST-new-1'))),
+    ).toBe(refusal)
+    expect(
+      outcomeOf(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1'))),
+    ).toBe(refusal)
+    expect(outcomeOf(deleteUser(hsm, session, parseUser('CU:app_crypto')))).toBe(refusal)
     expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
   })
 
@@ -212,7 +213,9 @@ describe('password changes', () => {
   ])('an HSM rejects the password "%s" for its length', (password) => {
     const hsm = hsmWith()
     expect(
-      reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', password))),
+      outcomeOf(
+        changePassword(hsm, openAdminSession(hsm), withPassword('CU:app_crypto', password)),
+      ),
     ).toBe('min pswd len 7 and max pswd len 32')
   })
 
@@ -222,58 +225,66 @@ describe('password changes', () => {
       user(2, 'AU', 'app_user', null),
     ])
     const session = hsm.openSession()
-    session.user = find(hsm, 'admin') ?? null
+    session.user = getUser(hsm, 'admin') ?? null
     expect(
-      reason(changePassword(hsm, session, withPassword('PRECO:admin', 'TEST-officer-9'))),
+      outcomeOf(changePassword(hsm, session, withPassword('PRECO:admin', 'TEST-officer-9'))),
     ).toBe('done')
-    expect(find(hsm, 'admin')).toMatchObject({ id: 1, type: 'CO', mofnPubKey: false, mfa: false })
+    expect(getUser(hsm, 'admin')).toMatchObject({
+      id: 1,
+      type: 'CO',
+      mofnPubKey: false,
+      mfa: false,
+    })
   })
 
   test("CMU's login without the second factor counts as a failed one", () => {
     const hsm = hsmWith({}, [{ ...user(1, 'CO', 'admin', 'password'), mfa: true }])
     expect(hsm.login(hsm.openSession(), withPassword('CO:admin', 'password')).ok).toBe(false)
-    expect(find(hsm, 'admin')?.failures).toBe(1)
+    expect(getUser(hsm, 'admin')?.failures).toBe(1)
   })
 
   test('with a quorum, user management needs approvals, except for your own password', () => {
     const hsm = hsmWith()
-    const session = adminSession(hsm)
+    const session = openAdminSession(hsm)
     hsm.conditions.quorum = 2
-    expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
+    expect(
+      outcomeOf(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1'))),
+    ).toBe('RET_MXN_AUTH_FAILED')
+    expect(outcomeOf(createUser(hsm, session, withPassword('CU:joe', 'TEST-joe-1')))).toBe(
       'RET_MXN_AUTH_FAILED',
     )
-    expect(reason(createUser(hsm, session, withPassword('CU:joe', 'TEST-joe-1')))).toBe(
+    expect(outcomeOf(deleteUser(hsm, session, parseUser('CU:app_crypto')))).toBe(
       'RET_MXN_AUTH_FAILED',
     )
-    expect(reason(deleteUser(hsm, session, parseUser('CU:app_crypto')))).toBe('RET_MXN_AUTH_FAILED')
-    expect(reason(changePassword(hsm, session, withPassword('CO:admin', 'TEST-officer-9')))).toBe(
-      'done',
-    )
-    expect([requiredApprovals(hsm, 3), requiredApprovals(hsm, 4)]).toEqual([2, 0])
+    expect(
+      outcomeOf(changePassword(hsm, session, withPassword('CO:admin', 'TEST-officer-9'))),
+    ).toBe('done')
+    expect(requiredApprovals(hsm, 3)).toBe(2)
+    expect(requiredApprovals(hsm, 4)).toBe(0)
   })
 })
 
 describe('creating and deleting users', () => {
   test('a new user gets the next ID, and a restored user keeps its own', () => {
     const hsm = hsmWith()
-    const session = adminSession(hsm)
-    expect(reason(createUser(hsm, session, withPassword('CU:joe', 'TEST-joe-1')))).toBe('done')
-    expect(find(hsm, 'joe').id).toBe(5)
+    const session = openAdminSession(hsm)
+    expect(outcomeOf(createUser(hsm, session, withPassword('CU:joe', 'TEST-joe-1')))).toBe('done')
+    expect(getUser(hsm, 'joe').id).toBe(5)
     const deleted = deleteUser(hsm, session, parseUser('CU:app_crypto'))
     if (!deleted.ok) throw new Error('not deleted')
     expect(hsm.find(parseUser('CU:app_crypto'))).toBeUndefined()
-    expect(reason(restoreMaskedUser(hsm, session, deleted.undo))).toBe('done')
-    expect(find(hsm, 'app_crypto').id).toBe(3)
+    expect(outcomeOf(restoreMaskedUser(hsm, session, deleted.undo))).toBe('done')
+    expect(getUser(hsm, 'app_crypto').id).toBe(3)
     expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
   })
 
   test("AWS's appliance user can't be changed or deleted", () => {
     const hsm = hsmWith()
-    const session = adminSession(hsm)
-    expect(reason(changePassword(hsm, session, withPassword('AU:app_user', 'TEST-new-1')))).toBe(
+    const session = openAdminSession(hsm)
+    expect(outcomeOf(changePassword(hsm, session, withPassword('AU:app_user', 'TEST-new-1')))).toBe(
       'HSM Error: Invalid User Type.',
     )
-    expect(reason(deleteUser(hsm, session, parseUser('AU:app_user')))).toBe(
+    expect(outcomeOf(deleteUser(hsm, session, parseUser('AU:app_user')))).toBe(
       'HSM Error: Invalid User Type.',
     )
   })
@@ -281,19 +292,21 @@ describe('creating and deleting users', () => {
 
 /** Copies a user as syncUser does. */
 function sync(source: SimulatedHsm, destination: SimulatedHsm, userId: number): string {
-  const extracted = extractMaskedUser(source, adminSession(source), userId)
+  const extracted = extractMaskedUser(source, openAdminSession(source), userId)
   if (!extracted.ok) return extracted.status.text
-  const session = adminSession(destination)
+  const session = openAdminSession(destination)
   const reply = insertMaskedUser(destination, session, extracted.object)
   destination.closeSession(session)
-  return reason(reply)
+  return outcomeOf(reply)
 }
 
-/** A source on which app_crypto has the new password. */
+/** Returns a source on which app_crypto has the new password. */
 function changedSource(): SimulatedHsm {
   const hsm = hsmWith()
   expect(
-    reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1'))),
+    outcomeOf(
+      changePassword(hsm, openAdminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1')),
+    ),
   ).toBe('done')
   return hsm
 }
@@ -301,17 +314,17 @@ function changedSource(): SimulatedHsm {
 describe('syncUser', () => {
   test('syncUser copies the password, but not the failed logins or the lock', () => {
     const destination = hsmWith()
-    destination.setFailures(find(destination, 'app_crypto'), 5)
+    destination.setFailures(getUser(destination, 'app_crypto'), 5)
     expect(sync(changedSource(), destination, 3)).toBe('done')
     expect(destination.matches(parseUser('CU:app_crypto'), 'TEST-new-1')).toBe(true)
-    expect(find(destination, 'app_crypto')).toMatchObject({ failures: 5, locked: true })
+    expect(getUser(destination, 'app_crypto')).toMatchObject({ failures: 5, locked: true })
   })
 
   test('with syncResetsFailures, syncUser unlocks the user', () => {
     const destination = hsmWith({ syncResetsFailures: true })
-    destination.setFailures(find(destination, 'app_crypto'), 5)
+    destination.setFailures(getUser(destination, 'app_crypto'), 5)
     expect(sync(changedSource(), destination, 3)).toBe('done')
-    expect(find(destination, 'app_crypto')).toMatchObject({ failures: 0, locked: false })
+    expect(getUser(destination, 'app_crypto')).toMatchObject({ failures: 0, locked: false })
   })
 
   test('syncUserExisting makes syncUser refuse or silently ignore an existing user', () => {
@@ -331,7 +344,7 @@ describe('syncUser', () => {
       USERS.filter(({ name }) => name !== 'app_crypto'),
     )
     expect(sync(changedSource(), destination, 3)).toBe('done')
-    expect(find(destination, 'app_crypto').id).toBe(3)
+    expect(getUser(destination, 'app_crypto').id).toBe(3)
     expect(destination.matches(parseUser('CU:app_crypto'), 'TEST-new-1')).toBe(true)
   })
 
@@ -363,7 +376,7 @@ describe('syncUser', () => {
       user(4, 'CU', 'app_crypto', 'TEST-old-1'),
     ])
     expect(sync(changedSource(), destination, 3)).toBe('done')
-    expect(find(destination, 'app_crypto').id).toBe(4)
+    expect(getUser(destination, 'app_crypto').id).toBe(4)
     expect(destination.matches(parseUser('CU:app_batch'), 'TEST-old-2')).toBe(true)
     expect(destination.matches(parseUser('CU:app_crypto'), 'TEST-new-1')).toBe(true)
   })
@@ -379,28 +392,30 @@ describe('syncUser', () => {
 
   test("a masked object is encrypted, and is rejected if it's damaged", () => {
     const source = changedSource()
-    const extracted = extractMaskedUser(source, adminSession(source), 3)
+    const extracted = extractMaskedUser(source, openAdminSession(source), 3)
     if (!extracted.ok) throw new Error('not extracted')
     const bytes = Buffer.from(extracted.object, 'base64')
     expect(bytes.toString('latin1')).not.toContain('app_crypto')
     bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1
     const destination = hsmWith()
     expect(
-      reason(insertMaskedUser(destination, adminSession(destination), bytes.toString('base64'))),
+      outcomeOf(
+        insertMaskedUser(destination, openAdminSession(destination), bytes.toString('base64')),
+      ),
     ).toContain('cannot be opened')
-    expect(reason(insertMaskedUser(destination, adminSession(destination), 'nonsense'))).toContain(
-      'cannot be opened',
-    )
+    expect(
+      outcomeOf(insertMaskedUser(destination, openAdminSession(destination), 'nonsense')),
+    ).toContain('cannot be opened')
   })
 
   test('syncUser needs an admin at the source and at the destination', () => {
     const source = changedSource()
-    expect(reason(extractMaskedUser(source, source.openSession(), 3))).toContain('not permitted')
-    const extracted = extractMaskedUser(source, adminSession(source), 3)
+    expect(outcomeOf(extractMaskedUser(source, source.openSession(), 3))).toContain('not permitted')
+    const extracted = extractMaskedUser(source, openAdminSession(source), 3)
     if (!extracted.ok) throw new Error('not extracted')
     const destination = hsmWith()
     expect(
-      reason(insertMaskedUser(destination, destination.openSession(), extracted.object)),
+      outcomeOf(insertMaskedUser(destination, destination.openSession(), extracted.object)),
     ).toContain('not permitted')
   })
 })

@@ -2,12 +2,12 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { simulateWithPipes } from '../../harness/in-process-utilities.js'
 import type { RunningFleet } from '../../harness/simulator.js'
-import { TypedSession } from './typed-session.js'
+import { TerminalSession } from './terminal-session.js'
 
 /** The prompt of CloudHSM CLI at the end of the output. */
 export const CLI_PROMPT = /(?:^|\n)(aws-cloudhsm|(?:\w+@cluster-\w+(?:, )?)+) > $/
 
-/** The admin's login for both clusters. */
+/** The environment variables that log the admin in to the source and the destination. */
 export const ADMIN = {
   CLOUDHSM_ROLE: 'admin',
   CLOUDHSM_PIN: 'admin:TEST-officer-1',
@@ -15,13 +15,18 @@ export const ADMIN = {
   DESTINATION_CLOUDHSM_PIN: 'admin:TEST-officer-1',
 }
 
-/** B is a clone of A. */
+/** The ID of the source cluster. */
 export const A = 'cluster-aaaaaaaaaaa'
+/** The ID of its clone. */
 export const B = 'cluster-bbbbbbbbbbb'
+/**
+ * Returns a fleet file with three HSMs in cluster A and two in its clone B.
+ * @param hsmTypes the types of A and B
+ */
 export function cliFleet(
   behaviour: object = {},
-  more: readonly object[] = [],
-  types = ['hsm2m.medium', 'hsm2m.medium'],
+  extraUsers: readonly object[] = [],
+  hsmTypes = ['hsm2m.medium', 'hsm2m.medium'],
 ) {
   return {
     version: 1,
@@ -32,11 +37,11 @@ export function cliFleet(
           { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
           { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
           { type: 'CU', name: 'app_batch', password: 'TEST-old-2' },
-          ...more,
+          ...extraUsers,
         ],
         clusters: [
-          { clusterId: A, region: 'us-east-1', hsms: 3, hsmType: types[0] },
-          { clusterId: B, region: 'eu-west-1', hsms: 2, hsmType: types[1], clonedFrom: A },
+          { clusterId: A, region: 'us-east-1', hsms: 3, hsmType: hsmTypes[0] },
+          { clusterId: B, region: 'eu-west-1', hsms: 2, hsmType: hsmTypes[1], clonedFrom: A },
         ],
       },
     ],
@@ -44,15 +49,18 @@ export function cliFleet(
   }
 }
 
-let files = 0
+let configCount = 0
 
-/** @param listed how many HSMs of each cluster the config names */
+/**
+ * Writes a config for CloudHSM CLI with these clusters, and returns its path.
+ * @param hsmsPerCluster how many HSMs of each cluster the config names
+ */
 export async function writeCliConfig(
   sim: RunningFleet,
   clusterIds: readonly string[],
-  listed = Number.POSITIVE_INFINITY,
+  hsmsPerCluster = Number.POSITIVE_INFINITY,
 ): Promise<string> {
-  files += 1
+  configCount += 1
   const { hsms } = await sim.state()
   const clusters = clusterIds.map((clusterId) => ({
     type: 'hsm1',
@@ -61,11 +69,11 @@ export async function writeCliConfig(
       hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt',
       servers: hsms
         .filter((hsm) => hsm.clusterId === clusterId)
-        .slice(0, listed)
+        .slice(0, hsmsPerCluster)
         .map(({ eniIp }) => ({ hostname: eniIp, port: 2223, enable: true })),
     },
   }))
-  const path = join(sim.dir, `cli-${process.pid}-${files}.cfg`)
+  const path = join(sim.dir, `cli-${process.pid}-${configCount}.cfg`)
   await writeFile(path, JSON.stringify({ clusters, logging: { log_type: 'file' } }))
   return path
 }
@@ -105,14 +113,14 @@ export function runProgram(
 
 /** Runs CloudHSM CLI against one simulator. */
 export class CliRunner {
-  readonly #sessions: TypedSession[] = []
+  readonly #sessions: TerminalSession[] = []
 
   constructor(
     readonly sim: RunningFleet,
     readonly config: string,
   ) {}
 
-  /** Uses single command mode. */
+  /** Runs a line in single command mode, by default as the admin. */
   run(line: string, env: Readonly<Record<string, string>> = ADMIN): Promise<ProgramResult> {
     return runProgram(
       this.sim.ready.cloudhsmCli,
@@ -122,34 +130,41 @@ export class CliRunner {
   }
 
   /** Starts interactive mode and waits for its first prompt. */
-  async open(...args: readonly string[]): Promise<TypedSession> {
-    const session = this.type('interactive', '--config', this.config, ...args)
+  async open(...args: readonly string[]): Promise<TerminalSession> {
+    const session = this.startOnTerminal('interactive', '--config', this.config, ...args)
     await session.expect(CLI_PROMPT)
     return session
   }
 
   /** Starts the program on a terminal. */
-  type(...args: readonly string[]): TypedSession {
-    const session = new TypedSession(this.sim.ready.cloudhsmCli, args, ADMIN)
+  startOnTerminal(...args: readonly string[]): TerminalSession {
+    const session = new TerminalSession(this.sim.ready.cloudhsmCli, args, ADMIN)
     this.#sessions.push(session)
     return session
   }
 
-  /** Whether each HSM has the password, cluster A first. */
+  /** Tells whether each HSM has the password, cluster A first. */
   async matches(user: string, password: string): Promise<(boolean | null)[]> {
     return (await this.sim.check(user, password)).hsms.map(({ match }) => match)
   }
 
+  /** Kills the open sessions, and stops the simulator. */
   async stop(): Promise<void> {
     await Promise.all(this.#sessions.splice(0).map((session) => session.kill()))
     await this.sim.stop()
   }
 }
 
-export function changeTo(password: string, user = 'app_crypto', role = 'crypto-user'): string {
+/** Returns the command line that changes a user's password in cluster A. */
+export function changePasswordCommand(
+  password: string,
+  user = 'app_crypto',
+  role = 'crypto-user',
+): string {
   return `user change-password --username ${user} --role ${role} --password ${password} --cluster-id ${A}`
 }
 
+/** Returns the command line that replicates a user, by default from cluster A to B. */
 export function replicateCommand(
   user = 'app_crypto',
   role = 'crypto-user',

@@ -4,19 +4,22 @@ import { type FakeTerminal, inTerminal } from '../../harness/in-process-utilitie
 import type { RunningFleet } from '../../harness/simulator.js'
 
 /** CMU's prompt, in either mode, at the end of the output. */
-export const PROMPT = /(?:^|\n)(aws-cloudhsm|server ?\d+) ?>\s*$/
+export const CMU_PROMPT = /(?:^|\n)(aws-cloudhsm|server ?\d+) ?>\s*$/
 
-let files = 0
+let configCount = 0
 
-/** Writes a CMU config with these addresses. */
+/**
+ * Writes a CMU config with these addresses, and returns its path.
+ * @param change returns the entry to write in place of a server's usual one
+ */
 export async function writeCmuConfig(
   dir: string,
   hostnames: readonly string[],
   change: (entry: Record<string, unknown>, index: number) => Record<string, unknown> = (entry) =>
     entry,
 ): Promise<string> {
-  files += 1
-  const path = join(dir, `config-${process.pid}-${files}.cfg`)
+  configCount += 1
+  const path = join(dir, `config-${process.pid}-${configCount}.cfg`)
   const servers = hostnames.map((hostname, index) =>
     change(
       {
@@ -41,7 +44,7 @@ export async function writeCmuConfig(
 }
 
 /** A utility on a terminal that a test types at. It shares no code with lockstep's own driver. */
-export class TypedSession {
+export class TerminalSession {
   readonly #pty: FakeTerminal
   readonly ended: Promise<number>
   #output = ''
@@ -66,11 +69,11 @@ export class TypedSession {
   }
 
   /** Starts CMU and waits for its first prompt. */
-  static async open(sim: RunningFleet, hostnames: readonly string[]): Promise<TypedSession> {
-    const session = new TypedSession(sim.ready.managementUtility, [
+  static async openCmu(sim: RunningFleet, hostnames: readonly string[]): Promise<TerminalSession> {
+    const session = new TerminalSession(sim.ready.managementUtility, [
       await writeCmuConfig(sim.dir, hostnames),
     ])
-    await session.expect(PROMPT)
+    await session.expect(CMU_PROMPT)
     return session
   }
 
@@ -88,6 +91,7 @@ export class TypedSession {
     }
   }
 
+  /** Types text without pressing Enter. From now on, `expect` ignores the earlier output. */
   write(text: string): void {
     this.#output = ''
     this.#pty.write(text)
@@ -97,22 +101,25 @@ export class TypedSession {
    * Types a line and waits for `pattern`.
    * @returns the output, including the echo
    */
-  async run(line: string, pattern: RegExp = PROMPT): Promise<string> {
+  async run(line: string, pattern: RegExp = CMU_PROMPT): Promise<string> {
     this.write(`${line}\r`)
     return this.expect(pattern)
   }
 
+  /** Logs in to CMU at its hidden prompt, and returns the output that follows. */
   async login(type: string, name: string, password: string): Promise<string> {
     await this.run(`loginHSM ${type} ${name} -hpswd`, /Enter password:$/)
     return this.run(password)
   }
 
-  /** Enters the password at the hidden prompts, and confirms. */
+  /**
+   * Runs CMU's `changePswd` with hidden prompts, confirms it, and returns the output after that.
+   */
   async change(
     type: string,
     name: string,
     password: string,
-    pattern: RegExp = PROMPT,
+    pattern: RegExp = CMU_PROMPT,
   ): Promise<string> {
     await this.run(`changePswd ${type} ${name} -hpswd`, /Enter new password: $/)
     await this.run(password, /Re-enter new password: $/)
@@ -120,11 +127,13 @@ export class TypedSession {
     return this.run('y', pattern)
   }
 
+  /** Types `quit`, and returns the exit code. */
   async quit(): Promise<number> {
     this.write('quit\r')
     return this.ended
   }
 
+  /** Kills the utility, and waits until it has ended. */
   async kill(): Promise<void> {
     this.#pty.kill('SIGKILL')
     await this.ended
