@@ -7,7 +7,7 @@ export const CHART = projectPath('deploy/helm')
 export const REQUIRED = {
   settings: readDeployFile('lockstep.yaml'),
   caCertificate: CA_CERTIFICATE,
-  appIdentity: 1,
+  slot: 1,
   image: { repository: 'example.com/lockstep', digest: `sha256:${'0'.repeat(64)}` },
 }
 export const WITH_ALERTS = {

@@ -79,7 +79,7 @@ testWith(
       volumes: [{ name: 'hooks', configMap: { name: 'hooks' } }],
       volumeMounts: [{ name: 'hooks', mountPath: '/hooks' }],
       imagePullSecrets: [{ name: 'registry' }],
-      tolerations: [{ io: 'Exists' }],
+      tolerations: [{ operator: 'Exists' }],
       priorityClassName: 'high',
     })
     const { data } = await api.call('GET', '/api/v1/namespaces/lockstep/configmaps/lockstep')
@@ -114,7 +114,7 @@ testWith(
 
 testWith('helm', 'a missing or mistyped value is refused by name', async () => {
   const mistakes: [object, RegExp][] = [
-    [{ appIdentity: null }, /Set slot/],
+    [{ slot: null }, /Set slot/],
     [{ settings: 'lockstep.yaml' }, /--set-file settings/],
     [{ caCertificate: `${CA_CERTIFICATE}-----BEGIN PRIVATE KEY-----` }, /without a private key/],
     [{ image: { repository: 'example.com/lockstep' } }, /Set image.digest/],
@@ -131,12 +131,12 @@ testWith(
   async () => {
     const intervals = [10, 30, 60]
     const choices = intervals.flatMap((interval) =>
-      [1, 2, 3, 4, 5].map((appIdentity) => ({ appIdentity, interval })),
+      [1, 2, 3, 4, 5].map((slot) => ({ slot, interval })),
     )
     const plans = await planJobs(await newFolder(), choices)
     const starts: string[] = []
-    for (const [index, { appIdentity, interval }] of choices.entries()) {
-      const jobs = await render({ appIdentity, check: { intervalMinutes: interval } })
+    for (const [index, { slot, interval }] of choices.entries()) {
+      const jobs = await render({ slot, check: { intervalMinutes: interval } })
       for (const job of ['check', 'rotate'] as const) {
         const [minutes, hour, ...days] = jobs[job].spec.schedule.split(' ')
         expect([hour, ...days]).toEqual([job === 'check' ? '*' : '3', '*', '*', '*'])

@@ -252,7 +252,7 @@ function policiesIn(account: string, otherSecrets = OTHER_SECRETS) {
 
 /** Returns the module's jobs and alarms on ECS. Planning takes long, so all tests share one plan. */
 async function ecsJobs(): Promise<Resources> {
-  planned ??= planJobs(await newFolder(), [{ appIdentity: 1, interval: 30 }])
+  planned ??= planJobs(await newFolder(), [{ slot: 1, interval: 30 }])
   const [resources = {}] = await planned
   return resources
 }

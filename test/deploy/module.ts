@@ -21,7 +21,7 @@ export type Resources = Record<string, Attributes>
 interface Policies {
   readonly job_policies: Record<'check' | 'rotate', Statement[]>
   readonly account_trust: Record<'check' | 'rotate' | 'recovery', Statement[]>
-  readonly caller_policies: Record<'checker' | 'host' | 'io', Statement[]>
+  readonly caller_policies: Record<'checker' | 'host' | 'operator', Statement[]>
   readonly recovery: Statement[]
 }
 
@@ -44,16 +44,13 @@ export async function readPolicies(inputs: Record<string, string | object>): Pro
  */
 export async function planJobs(
   folder: string,
-  choices: readonly { appIdentity: number; interval: number }[],
+  choices: readonly { slot: number; interval: number }[],
 ): Promise<Resources[]> {
   const deploy = await copyDeployFolder(folder)
   const root = join(deploy, 'terraform/plan')
   await mkdir(root)
   await cp(join(deploy, 'terraform/versions.tf'), join(root, 'versions.tf'))
-  const calls = choices.map(({ appIdentity, interval }, at) => [
-    `jobs_${at}`,
-    jobsCall(appIdentity, interval),
-  ])
+  const calls = choices.map(({ slot, interval }, at) => [`jobs_${at}`, jobsCall(slot, interval)])
   await writeFile(join(root, 'main.tf.json'), JSON.stringify({ module: Object.fromEntries(calls) }))
   const [mock] = readDeployFile('terraform/tests/module.tftest.hcl').split(/^run /m)
   await writeFile(join(root, 'plan.tftest.hcl'), `${mock}run "plan" { command = plan }`)
@@ -112,7 +109,7 @@ export async function initialize(deploy: string, path: string): Promise<string> 
   return cwd
 }
 
-function jobsCall(appIdentity: number, interval: number): object {
+function jobsCall(slot: number, interval: number): object {
   const role = 'arn:aws:iam::111122223333:role/lockstep'
   return {
     source: '../modules/ecs-jobs',
@@ -125,7 +122,7 @@ function jobsCall(appIdentity: number, interval: number): object {
     permissions_boundary_arn: null,
     tags: {},
     jobs: {
-      appIdentity,
+      slot,
       check_interval_minutes: interval,
       rotate_hour: 3,
       image: 'example.com/lockstep:1',

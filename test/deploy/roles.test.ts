@@ -30,7 +30,7 @@ testWith(
   async () => {
     const { account_trust, caller_policies, job_policies } = await readPolicies(INPUTS)
     const callers: [string, Statement[], readonly string[]][] = [
-      [OPERATOR, caller_policies.io, ROLES],
+      [OPERATOR, caller_policies.operator, ROLES],
       [`${HOME}/Checker`, caller_policies.checker, ['check']],
       [`${HOME}/Host`, caller_policies.host, ['rotate']],
       [CHECK_JOB, job_policies.check, ['check']],

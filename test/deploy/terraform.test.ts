@@ -32,8 +32,8 @@ import {
 /** The account that moto plays. */
 const ACCOUNT = '123456789012'
 const SITES = [
-  { region: 'us-east-1', cluster: 'cluster-aaaaaaaaaaa', appIdentity: 1 },
-  { region: 'eu-west-1', cluster: 'cluster-bbbbbbbbbbb', appIdentity: 3 },
+  { region: 'us-east-1', cluster: 'cluster-aaaaaaaaaaa', slot: 1 },
+  { region: 'eu-west-1', cluster: 'cluster-bbbbbbbbbbb', slot: 3 },
 ]
 
 // Each command starts a provider of more than a gigabyte.
@@ -237,20 +237,20 @@ async function readState(root: string): Promise<Resources> {
 }
 
 /** Copies the example for a Region, gives it that Region's values, and creates its cluster. */
-async function writeRoot(deploy: string, { region, cluster, appIdentity }: (typeof SITES)[number]) {
+async function writeRoot(deploy: string, { region, cluster, slot }: (typeof SITES)[number]) {
   const path = `terraform/regions/${region}`
   await mkdir(join(deploy, path), { recursive: true })
   await writeFile(join(deploy, path, 'main.tf'), readDeployFile('terraform/examples/ecs/main.tf'))
   const vpcs = await call(region, 'ec2', 'Action=DescribeVpcs')
   const locals = {
     region,
-    appIdentity,
+    slot,
     cluster_ids: [cluster],
     vpc_id: /<vpcId>(.+?)</.exec(vpcs)?.[1],
     image: `${ACCOUNT}.dkr.ecr.${region}.amazonaws.com/lockstep@sha256:${'0'.repeat(64)}`,
     rotate_hour: 3,
     accounts: Object.fromEntries(SITES.map((one) => [one.region, ACCOUNT])),
-    create_account_roles: appIdentity === 1,
+    create_account_roles: slot === 1,
   }
   await writeFile(join(deploy, path, 'override.tf.json'), JSON.stringify({ locals }))
   await createCluster(region, cluster)

@@ -107,7 +107,7 @@ export class KubeCluster implements AsyncDisposable {
 
   /** Changes the Secret, or creates it. */
   async writePin(pin: string): Promise<void> {
-    const secret = { metadata: { name: 'signer-hsm' }, stringData: { pin, appIdentity: 'one' } }
+    const secret = { metadata: { name: 'signer-hsm' }, stringData: { pin, slot: 'one' } }
     const changed = await this.api.call('PATCH', `${SECRETS}/signer-hsm`, secret)
     if (changed === null) await this.api.call('POST', SECRETS, secret)
   }

@@ -84,7 +84,7 @@ testWith(
     scene.readPin = (region) => clusters[region].readPin()
     await scene.expectToWork()
     const { data, metadata } = await clusters['eu-west-1'].readSecret()
-    expect([atob(data.appIdentity), metadata.annotations]).toEqual(['one', undefined])
+    expect([atob(data.slot), metadata.annotations]).toEqual(['one', undefined])
     for (const region of REGIONS)
       expect(await clusters[region].readReplicas()).toBe(REPLICAS[region])
   },
