@@ -1,5 +1,10 @@
-// Only `npm run test:all`, which sets TEST_ALL, runs these. They need more than Node, or take long.
-const ONLY_IN_TEST_ALL = ['/dist/test/deploy/', '/dist/test/recipes/', '\\.all\\.test\\.js$']
+// Only `npm run test:all`, which sets TEST_ALL, runs these.
+const ONLY_IN_TEST_ALL = [
+  // The tests that start the real lockstep, except for the README's tour.
+  '/dist/test/e2e/(?!readme\\.test\\.js$)',
+  // The tests that need more than Node, or take long.
+  '\\.all\\.test\\.js$',
+]
 
 export default {
   testEnvironment: '<rootDir>/test/jest/environment.cjs',
@@ -10,7 +15,7 @@ export default {
   testPathIgnorePatterns: process.env.TEST_ALL ? [] : ONLY_IN_TEST_ALL,
   transform: {},
   setupFiles: ['<rootDir>/test/jest/console.mjs'],
-  setupFilesAfterEnv: ['<rootDir>/test/jest/network.mjs'],
+  setupFilesAfterEnv: ['<rootDir>/test/jest/network.mjs', '<rootDir>/test/jest/real-program.mjs'],
   // For two cores: some tests wait for programs. The workers inherit the larger young heap that
   // package.json asks for, so they collect garbage less often.
   maxWorkers: 3,

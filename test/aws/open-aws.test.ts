@@ -20,7 +20,6 @@ import { openFamily } from '../../src/family/context/family.js'
 import { parseSettings } from '../../src/family/settings/settings-file.js'
 import { errorOf } from '../assertions/errors.js'
 import { RecordingOperator } from '../harness/io.js'
-import { lockstep } from '../harness/lockstep.js'
 import { A, settingsOf } from '../world/layout.js'
 import { at, listenOnLoopback, startAwsBehindProxy, useAwsEnvironment } from './stand-ins.js'
 
@@ -455,26 +454,6 @@ describe('a proxy and a CA bundle', () => {
       'portal.sso.us-east-2.amazonaws.com:443',
       'cloudhsmv2.eu-west-1.amazonaws.com:443',
     ])
-  })
-
-  test('an endpoint with a private CA is trusted only with AWS_CA_BUNDLE', async () => {
-    using proxy = await startProxy()
-    Object.assign(process.env, {
-      NO_PROXY: '*',
-      AWS_ENDPOINT_URL: `https://127.0.0.1:${proxy.awsPort}`,
-    })
-    // Inside Jest, Node's own errors aren't instances of `Error`, so AWS's SDK drops their code.
-    const { stdout } = await lockstep(['clusters', 'list', '--region', EU.region, '--json'], {
-      env: process.env as Record<string, string>,
-    })
-    expect(JSON.parse(stdout).error).toMatchObject({
-      code: 'AWS_FAILED',
-      message: expect.stringContaining('TLS certificate'),
-    })
-    process.env['AWS_CA_BUNDLE'] = home.path('missing.pem')
-    expect((await errorOf(describeClusters(openAws(io), EU))).code).toBe('FILE_UNUSABLE')
-    process.env['AWS_CA_BUNDLE'] = home.path('ca.pem')
-    expect(await describeClusters(openAws(io), EU)).toEqual([])
   })
 
   test("a proxy's refusal is reported as the proxy's, without its password", async () => {

@@ -29,7 +29,7 @@ type Behaviour = Partial<Switches>
 
 /** The switches that other tests run lockstep with, besides the selftest's `FAILS_WITH`. */
 const ELSEWHERE: Record<string, (keyof Switches)[]> = {
-  'client-config/own-host.test.ts': ['ownerCertificateChecked'],
+  'hsm/client-config/own-host.test.ts': ['ownerCertificateChecked'],
   'hsm/programs.test.ts': ['cliConfigOption'],
   'hsm/sessions.test.ts': ['tokenLimit', 'cliConfigInHelp', 'cliLostInHsmInfo'],
   'scenarios/random-layout.ts': [

@@ -1,8 +1,9 @@
-// The rules for the text of the hooks that we print. The tests in test/recipes run those hooks.
+// The rules for the text of the hooks that we print. test/e2e/recipes runs those hooks.
+import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { parse } from 'yaml'
-import { readDeployFile } from '../deploy/job.js'
-import { blockOf, printedHooks } from '../recipes/page.js'
+import { projectPath } from '../harness/project.js'
+import { blockOf, printedHooks } from './code-blocks.js'
 
 const HOOKS = printedHooks()
 
@@ -31,7 +32,8 @@ test('the example for EKS has the recipe without downtime', () => {
   )
   const hook = HOOKS.find(({ file }) => file.endsWith('eks/lockstep.yaml'))
   expect(hook?.code).toContain(parse(recipe)['after-change'].trim())
-  expect(readDeployFile('terraform/examples/eks/application.yaml')).toContain(objects.join('---\n'))
+  const example = projectPath('deploy/terraform/examples/eks/application.yaml')
+  expect(readFileSync(example, 'utf8')).toContain(objects.join('---\n'))
 })
 
 test("the recipe for systemd resets the unit's start limit, which a first day would reach", () => {

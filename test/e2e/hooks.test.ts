@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
-import { lockstepOnScreen } from '../harness/terminal.js'
-import { PASSWORDS, ROTATE, Site, TO_NEW } from './site.js'
+import { PASSWORDS, ROTATE, Site, TO_NEW } from '../harness/site.js'
+import { lockstepOnScreen } from './terminal.js'
 
 const DELIVER = 'lockstep password get --to file:$LOCKSTEP_REGION.password'
 

@@ -4,8 +4,8 @@ import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import type { Ended } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
+import { FILE_STATE, ROTATE, Site, TO_NEW } from '../harness/site.js'
 import { descendantsOf } from './descendants.js'
-import { FILE_STATE, ROTATE, Site, TO_NEW } from './site.js'
 import { skipLongWaits } from './skip-long-waits.js'
 
 /** However slow the machine is, lockstep then sees no time pass between two signals. */

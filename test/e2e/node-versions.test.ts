@@ -1,16 +1,12 @@
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { parse as parseScript, type Token } from 'acorn'
-import { parse as parseYaml } from 'yaml'
+import { FIRST_VERSIONS } from '../conventions/engines.js'
 import { type Ended, startBin } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
 import { tempFolders } from '../harness/temp-folder.js'
 
 const newFolder = tempFolders()
-const RANGES: string[] = JSON.parse(read('package.json')).engines.node.split(' || ')
-/** The first version of each range, such as `20.19.0`. */
-const FIRST_VERSIONS = RANGES.map((range) => range.replace(/^\D+/, ''))
 
 describe.each([
   ['bin/run.js', 'dist/src/cli/main.js', 'main'],
@@ -51,35 +47,3 @@ describe.each([
     return startBin(process.execPath, ['--require', './claim.cjs', program], { cwd }).ended
   }
 })
-
-test('the files in bin/ use only syntax that Node 12 knows', () => {
-  const scripts = readdirSync(projectPath('bin')).filter((name) => name.endsWith('.js'))
-  expect(scripts).toContain('check-node.js')
-  for (const name of scripts) {
-    const tokens: Token[] = []
-    const options = { sourceType: 'module', allowHashBang: true, onToken: tokens } as const
-    parseScript(read(`bin/${name}`), { ecmaVersion: 2020, ...options })
-    // These two are the syntax of ES2020 that Node 12 lacks.
-    expect(tokens.filter(({ type }) => ['?.', '??'].includes(type.label))).toEqual([])
-  }
-})
-
-test('CI runs on the oldest Node, on each range in "engines", and on the newest Node', () => {
-  const { node } = parseYaml(read('.github/workflows/ci.yml')).jobs.check.strategy.matrix
-  expect(RANGES.at(-1)).toMatch(/^>=/)
-  // "24" stands for the newest release of 24.
-  expect(node).toEqual([...FIRST_VERSIONS.map(shorten), 'latest'])
-})
-
-test.each(['README.md', 'docs/host.md'])('%s names the versions in "engines"', (page) => {
-  const sentence = /Node \d.*newer/.exec(read(page))?.[0]
-  for (const version of FIRST_VERSIONS) expect(sentence).toContain(version.replace(/(\.0)+$/, ''))
-})
-
-function shorten(version: string): string {
-  return version.replace(/\.0\.0$/, '')
-}
-
-function read(path: string): string {
-  return readFileSync(projectPath(path), 'utf8')
-}

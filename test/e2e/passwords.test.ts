@@ -2,9 +2,9 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { tryOrNull } from '../../src/core/try-or-null.js'
+import { secretFinder } from '../harness/secret-search.js'
+import { FILE_STATE, PASSWORDS, ROTATE, Site } from '../harness/site.js'
 import { descendantsOf } from './descendants.js'
-import { secretFinder } from './secret-search.js'
-import { FILE_STATE, PASSWORDS, ROTATE, Site } from './site.js'
 
 const findPasswords = secretFinder(Object.values(PASSWORDS))
 const LOGS = '--verbose --events events.jsonl --transcript transcript.txt'
@@ -72,18 +72,6 @@ test("a run that fails early gives no child a password's variable, not even of a
   expect((await site.run(line, env)).exitCode).toBe(3)
   const inherited = readFileSync(join(site.folder, 'notify.env'), 'utf8')
   expect([findPasswords(inherited).length, inherited.includes('KEY=kept')]).toEqual([0, true])
-})
-
-test('the search finds a password that is encoded, split or cut', () => {
-  const password = PASSWORDS.new
-  const forms = [
-    Buffer.from(`x${password}y`).toString('base64'),
-    Buffer.from(password).toString('hex').toUpperCase(),
-    encodeURIComponent(password),
-    [...password].join('\u001b[1m\r\n'),
-    password.slice(5, 13),
-  ]
-  for (const form of forms) expect(findPasswords(`before ${form} after`)).not.toEqual([])
 })
 
 /** Folders count as empty texts. The running program may delete anything during the search. */

@@ -13,9 +13,9 @@ import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { lockstep, startBin, startLockstep } from '../harness/lockstep.js'
 import { readSecretValue } from '../harness/read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from '../harness/simulator.js'
-import { lockstepOnScreen } from '../harness/terminal.js'
+import { Site } from '../harness/site.js'
 import { AP, EU, US } from '../world/layout.js'
-import { Site } from './site.js'
+import { lockstepOnScreen } from './terminal.js'
 
 /**
  * Each family's standby, and how many keys its applications make there. The users of `cards`

@@ -1,8 +1,8 @@
 // What a person sees of the real program, on a terminal of 80 columns and 24 rows.
 import { expect, test } from '@jest/globals'
 import { expectAtAGlance } from '../assertions/screens.js'
-import { lockstepOnScreen } from '../harness/terminal.js'
-import { ROTATE, Site } from './site.js'
+import { ROTATE, Site } from '../harness/site.js'
+import { lockstepOnScreen } from './terminal.js'
 
 test('a hook that fails keeps all its lines under its step, and the pause fits the screen', async () => {
   await using site = await Site.open('cmu', {

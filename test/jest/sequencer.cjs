@@ -1,8 +1,8 @@
-// Without earlier timings, Jest starts the largest files first. These are small and take the longest,
-// so they would keep one core busy after all others have ended.
+// Starts the slowest test files first. Without earlier timings, Jest starts the largest ones, and a
+// small but slow file would keep one core busy after all others have ended.
 const { default: Sequencer } = require('@jest/test-sequencer')
 
-const FIRST = /\/test\/(selftest|deploy|e2e|scenarios|recipes|cli)\//
+const FIRST = /\/test\/(e2e|scenarios|selftest|commands)\//
 
 module.exports = class extends Sequencer {
   sort(tests) {

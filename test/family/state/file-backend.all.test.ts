@@ -7,9 +7,9 @@ import type { RegionName } from '../../../src/core/ids.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import { FileBackend } from '../../../src/family/state/file-backend.js'
 import { FileKey } from '../../../src/family/state/file-key.js'
+import { blockOf } from '../../docs/code-blocks.js'
 import { testWith } from '../../harness/installed.js'
 import { tempFolders } from '../../harness/temp-folder.js'
-import { blockOf } from '../../recipes/page.js'
 
 const IDENTITY = await generateIdentity()
 const newFolder = tempFolders()

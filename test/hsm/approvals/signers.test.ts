@@ -20,20 +20,13 @@ import { errorOf } from '../../assertions/errors.js'
 import { expectScreen } from '../../assertions/screens.js'
 import { RecordingOperator } from '../../harness/io.js'
 import { tempFolders } from '../../harness/temp-folder.js'
-import { lockstepOnScreen } from '../../harness/terminal.js'
 import { keyPairOf } from '../../world/signers.js'
 import { APP, idsOf, NEW, OLD, SEND, startFleet } from '../fleet.js'
+import { RECORD, REQUEST } from './sample-request.js'
 
 const newFolder = tempFolders()
 const { privateKey, publicKey } = keyPairOf('alice')
-const RECORD = Buffer.from([0, 1, 0, 3, 7])
 const SIGNATURE = sign('sha256', RECORD, privateKey)
-const REQUEST: SigningRequest = {
-  kind: 'quorum',
-  purpose: 'CO:admin wants to create CU:app on cluster-aaaaaaaaaaa (us-east-1).',
-  expiresAt: '2126-12-02T03:25:00.000Z',
-  token: RECORD.toString('base64'),
-}
 let folder: string
 let key: string
 let io: RecordingOperator
@@ -111,16 +104,6 @@ test.each<[string, (path: string) => unknown]>([
 })
 
 describe('approve', () => {
-  test('the command signs after a yes on the terminal', async () => {
-    await plantRequest({})
-    const screen = lockstepOnScreen(['approve', folder, '--as', 'alice', '--key', key])
-    await screen.until(/Sign it\?/)
-    screen.type('y\r')
-    expect(await screen.ended).toBe(0)
-    const answer = await readFile(requestPathsOf(folder, 'alice', REQUEST).signature, 'utf8')
-    expect(Buffer.from(answer, 'base64')).toEqual(SIGNATURE)
-  })
-
   test('a request says that a signature allows any one change, and a no writes nothing', async () => {
     await plantRequest({})
     await approve(async (request) => {

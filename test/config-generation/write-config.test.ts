@@ -1,0 +1,102 @@
+import { readFile, writeFile } from 'node:fs/promises'
+import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals'
+import nock from 'nock'
+import type { Aws } from '../../src/aws/aws.js'
+import { openAws } from '../../src/aws/open-aws.js'
+import { renderConfig } from '../../src/cli/views/config.js'
+import { writeConfig } from '../../src/config-generation/write-config.js'
+import { parseClusterRef } from '../../src/core/model/cluster.js'
+import type { NamedClusters } from '../../src/discovery/choose-clusters.js'
+import { openFamily } from '../../src/family/context/family.js'
+import { parseSettings } from '../../src/family/settings/settings-file.js'
+import { expectScreen, textOf } from '../assertions/screens.js'
+import { useAwsEnvironment } from '../aws/stand-ins.js'
+import { fixture, serve } from '../discovery/fixture-regions.js'
+import { RecordingOperator } from '../harness/io.js'
+import { skipping } from '../harness/skip.js'
+
+const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
+const home = useAwsEnvironment()
+let io: RecordingOperator
+let aws: Aws
+
+beforeEach(() => {
+  io = new RecordingOperator()
+  aws = openAws(io)
+})
+afterEach(() => nock.cleanAll())
+afterAll(() => nock.restore())
+
+function named(...refs: string[]): NamedClusters {
+  return { aws, io, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
+}
+
+describe('config generate', () => {
+  function family() {
+    const keys = { source: A, destinations: [B], users: ['app'], state: 'file:state' }
+    const file = parseSettings(JSON.stringify({ families: { main: keys } }), 'lockstep.yaml')
+    return openFamily(file.family(), io)
+  }
+
+  test("a new file has the family's HSMs, and is then up to date", async () => {
+    serve()
+    const out = home.path('merged.cfg')
+    const result = await writeConfig(family(), { out })
+    expectScreen('config-generate.txt', renderConfig(result, 'my merged.cfg'))
+    expect((await readFile(out, 'utf8')).match(/"10\.[\d.]+"/g)).toHaveLength(5)
+    expect(await writeConfig(family(), { out })).toMatchObject({ diff: '', changed: false })
+  })
+
+  test("the command that tries the host's own file has no --config", async () => {
+    serve()
+    const out = home.path('host.cfg')
+    const result = await writeConfig(family(), { out })
+    expect(textOf(renderConfig(result, out, { clientConfig: out }))).toContain(
+      'interactive --cluster-id',
+    )
+  })
+
+  test('a cluster with one HSM gets a warning', async () => {
+    const [clone] = fixture()['eu-west-1']?.Clusters ?? []
+    serve(undefined, { 'eu-west-1': { Clusters: [{ ...clone, Hsms: clone?.Hsms?.slice(0, 1) }] } })
+    const { warnings } = await writeConfig(family(), {})
+    expect(warnings.map(String)).toContainEqual(expect.stringContaining(`${B} has one HSM`))
+  })
+
+  test("--check shows the difference and CMU's new server IDs, and writes nothing", async () => {
+    serve(undefined, JSON.parse(JSON.stringify(fixture()).replaceAll('hsm2m', 'hsm1')))
+    const out = home.path('merged.cfg')
+    await writeConfig(named(), { out, skip: skipping('hsm-aaaaaaaaaa3') })
+    const text = await readFile(out, 'utf8')
+    const result = await writeConfig(named(), {
+      out,
+      skip: skipping('hsm-aaaaaaaaaa4', 'hsm-bbbbbbbbbb2'),
+      check: true,
+    })
+    expectScreen(
+      'config-check.txt',
+      textOf(renderConfig(result, out)).replaceAll(out, 'merged.cfg'),
+    )
+    expect(await readFile(out, 'utf8')).toBe(text)
+  })
+
+  test("a clone gets the CA file of --base while the source's Region is skipped", async () => {
+    const called = serve()
+    const base = home.path('base.cfg')
+    const { config } = await writeConfig(family(), { skip: skipping('eu-west-1') })
+    await writeFile(base, JSON.stringify(config.document).replace('customerCA', 'ourCA'))
+    called.clear()
+    const result = await writeConfig(family(), { base, skip: skipping('us-east-1') })
+    expect(result.config.document).toMatchObject({
+      clusters: [
+        {
+          cluster: {
+            cluster_id: 'cluster-bbbbbbbbbbb',
+            hsm_ca_file: expect.stringContaining('ourCA'),
+          },
+        },
+      ],
+    })
+    expect([...called]).toEqual(['eu-west-1'])
+  })
+})

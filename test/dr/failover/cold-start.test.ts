@@ -1,0 +1,272 @@
+import { describe, expect, test } from '@jest/globals'
+import { renderResults } from '../../../src/cli/views/command-result.js'
+import { failoverView } from '../../../src/cli/views/failover.js'
+import { renderPlans } from '../../../src/cli/views/plan.js'
+import type { Credential } from '../../../src/core/model/password.js'
+import { Secret } from '../../../src/core/text/secret.js'
+import type { FailoverRequest } from '../../../src/dr/failover/family-failover.js'
+import type { StartPlan } from '../../../src/dr/failover/start-plan.js'
+import { errorOf } from '../../assertions/errors.js'
+import { commandsIn, expectScreen, stepText } from '../../assertions/screens.js'
+import { skipping } from '../../harness/skip.js'
+import { callNumbers } from '../../world/each-call.js'
+import {
+  AP,
+  B,
+  EU,
+  FIRST_PASSWORD,
+  INACTIVE,
+  type Layout,
+  settingsOf,
+  US,
+  USER,
+} from '../../world/layout.js'
+import { failOverOne } from '../../world/recovery.js'
+import { rotated, World } from '../../world/world.js'
+
+const MINUTE = 60_000
+const COLD: Layout = {
+  keys: [{ label: 'old', owner: USER }],
+  clusters: [
+    { region: US, hsms: 1, certificate: 'absent' },
+    { region: EU, hsms: 0, certificate: 'absent' },
+  ],
+}
+
+/** Cuts `US` off, and starts a failover with `--start` for `EU`. */
+function startFailover(world: World, flags: Partial<FailoverRequest> = {}) {
+  world.setLost(US)
+  const request = { lost: [US], start: [EU], confirm: world.confirm, ...flags }
+  return world.start((family) => failOverOne(family, request))
+}
+
+/** Says yes to the start of a cluster, and no to any later question. */
+async function confirmOnlyStarts(_: unknown, starts: readonly StartPlan[] = []): Promise<boolean> {
+  return starts.length > 0
+}
+
+describe('dr failover --start', () => {
+  test('gives a cold cluster two HSMs in two zones, one after the other, and the current password', async () => {
+    const world = await rotated({ ...COLD, hooks: true })
+    const plans: StartPlan[] = []
+    const result = await startFailover(world, {
+      // A second question would be about no start, and get a no.
+      confirm: async (_, starts = []) => starts.length > 0 && plans.push(...starts) > 0,
+    }).result()
+    const [first, second] = world.calls.matching({ name: 'CreateHsm' })
+    expect((second?.sentAt ?? 0) - (first?.sentAt ?? 0)).toBeGreaterThan(world.cloud.provisionMs)
+    expect(new Set(world.hsms.in(B).map(({ zone }) => zone)).size).toBe(2)
+    expect(result.outcome).toBe('done')
+    expect(world.runs(EU)).toBe(true)
+    expectScreen('failover-start.txt', [
+      ...renderPlans([], plans),
+      '',
+      ...renderResults([result], failoverView()),
+    ])
+  })
+
+  test('asks nothing and changes nothing once the cluster has started', async () => {
+    const world = await rotated(COLD)
+    await startFailover(world).result()
+    const again = startFailover(world, { confirm: () => Promise.reject(new Error('a question')) })
+    expect(await again.result()).toMatchObject({ outcome: 'done', changed: false })
+  })
+
+  test.each([
+    'kill-after',
+    'kill-late',
+  ] as const)('ends with two HSMs that work if it meets %s at any call, and is run again', async (fault) => {
+    async function prepare(): Promise<World> {
+      const world = await rotated(COLD)
+      world.cloud.provisionMs = 3000
+      world.calls.lateMs = 2500
+      return world
+    }
+    const baseline = await prepare()
+    await startFailover(baseline).result()
+    for (const nth of callNumbers(baseline)) {
+      const world = await prepare()
+      world.calls.at({}, fault, nth)
+      await startFailover(world).stopped()
+      await startFailover(world).stopped()
+      await world.time.pass(MINUTE)
+      expect({ nth, hsms: world.hsms.in(B).length }).toEqual({ nth, hsms: 2 })
+      await startFailover(world).result()
+      expect({ nth, works: world.works(EU) }).toEqual({ nth, works: true })
+    }
+  })
+
+  test.each([
+    ['planned', { dryRun: true }],
+    ['declined', { confirm: async () => false }],
+  ])('creates nothing if it is only %s', async (outcome, flags) => {
+    const world = await rotated(COLD)
+    expect((await startFailover(world, flags).result()).outcome).toBe(outcome)
+    expect(world.hsms.in(B)).toEqual([])
+  })
+
+  test('counts an HSM whose answer was lost, when it is run again', async () => {
+    const world = await rotated(COLD)
+    world.calls.at({ name: 'CreateHsm' }, 'drop-after')
+    expect(await startFailover(world).result()).toMatchObject({ outcome: 'partial', changed: true })
+    expect((await startFailover(world).result()).outcome).toBe('done')
+    expect(world.hsms.in(B).length).toBe(2)
+  })
+
+  test('goes on with one HSM if AWS refuses the second', async () => {
+    const world = await rotated(COLD)
+    world.calls.at({ name: 'CreateHsm' }, 'deny', 2)
+    const { outcome, error, next } = await startFailover(world).result()
+    expect(outcome).toBe('partial')
+    expect(error?.code).toBe('AWS_DENIED')
+    expect(world.works(EU)).toBe(true)
+    expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US} --start ${EU}`])
+  })
+
+  test("names the role for recovery if AWS refuses the jobs' role", async () => {
+    const [source, ...cold] = settingsOf(COLD).members
+    const roleArn = 'arn:aws:iam::111122223333:role/lockstep-rotate'
+    const world = await rotated({
+      ...COLD,
+      settings: { members: [source, ...cold.map((cluster) => ({ ...cluster, roleArn }))] },
+    })
+    world.calls.at({ name: 'CreateHsm' }, 'deny')
+    expect(stepText((await startFailover(world).result()).next)).toContain(
+      '--role-name lockstep-recovery',
+    )
+  })
+
+  test("goes on without an HSM that isn't ACTIVE in 30 minutes", async () => {
+    const world = await rotated(COLD)
+    const slowDown = () => Object.assign(world.cloud, { provisionMs: 40 * MINUTE })
+    world.calls.at({ name: 'CreateHsm' }, slowDown, 2)
+    const { outcome, regions } = await startFailover(world).result()
+    expect(outcome).toBe('partial')
+    expect(regions[0]?.works).toBe(true)
+    expect(world.hsms.in(B).map(({ state }) => state)).toEqual(['ACTIVE', 'CREATE_IN_PROGRESS'])
+  })
+
+  test("isn't done while one of the two HSMs is DEGRADED", async () => {
+    const world = await rotated(COLD)
+    world.hsms.add(B, 'DEGRADED')
+    expect((await startFailover(world).result()).outcome).toBe('partial')
+    expect(world.hsms.in(B).length).toBe(2)
+  })
+
+  test('asks again before it creates a user that the backup lacks', async () => {
+    const world = await rotated(COLD)
+    world.cloud.onHsmChanged = () => world.hsms.deleteUser(USER, B)
+    const { outcome } = await startFailover(world, { confirm: confirmOnlyStarts }).result()
+    expect(outcome).toBe('partial')
+    expect(world.calls.hsmWrites).toEqual([])
+  })
+
+  test('asks again before it stops a Region whose other cluster works', async () => {
+    const world = await rotated({
+      clusters: [...(COLD.clusters ?? []), { region: EU, hsms: 1 }],
+      hooks: true,
+    })
+    await startFailover(world, { confirm: confirmOnlyStarts }).result()
+    expect(world.hsms.in(B).length).toBe(2)
+    expect(world.hooks).toEqual([])
+  })
+
+  test('names the repair if lockstep has no password to set', async () => {
+    const world = new World(COLD)
+    world.overwriteSecret(EU, new Secret('newer-than-backup'))
+    const [step] = commandsIn((await startFailover(world).result()).next)
+    expect(step).toBe(`lockstep repair payments --current-password prompt`)
+  })
+
+  test("the inactive alternating user loses the backup's password, and shares its keys, after one question", async () => {
+    const world = await rotated({
+      ...COLD,
+      alternate: true,
+      keys: [{ label: 'signing', owner: USER }],
+    })
+    await world.change('rotate')
+    const [{ password }] = world.published(US) as [Credential]
+    await world.change('rotate')
+    expect((await startFailover(world, { confirm: confirmOnlyStarts }).result()).outcome).toBe(
+      'done',
+    )
+    expect(world.hsms.accept(USER, password, EU)).toBe(true)
+    expect(world.hsms.hasKey(INACTIVE, EU)).toBe(true)
+  })
+
+  test("if the inactive user can't be set, applications start, and the rotation that it names completes the failover", async () => {
+    const keys = [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }]
+    const world = await rotated({ ...COLD, alternate: true, hooks: true, keys })
+    world.calls.at({ name: 'setPassword', user: USER }, 'deny')
+    const { outcome, next } = await startFailover(world).result()
+    expect(outcome).toBe('partial')
+    expect(world.runs(EU)).toBe(true)
+    expect(commandsIn(next)).toEqual([`lockstep rotate start payments`])
+    await world.change('rotate', { skip: skipping(US) })
+    expect((await startFailover(world).result()).outcome).toBe('done')
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(false)
+  })
+
+  test("if lockstep has both alternating users' passwords there, it names the sync that shares the keys", async () => {
+    const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
+    world.hsms.shareKeys([], B)
+    const [step] = commandsIn((await startFailover(world, { start: [] }).result()).next)
+    expect(step).toBe(`lockstep keys sync payments --from ${EU} --to ${EU}`)
+  })
+
+  test('a signal ends the wait, and the run pauses', async () => {
+    const world = await rotated(COLD)
+    const process = startFailover(world)
+    await world.time.pass(MINUTE)
+    process.interrupt()
+    expect((await process.result()).outcome).toBe('paused')
+    expect(world.hsms.in(B).length).toBe(1)
+  })
+
+  test('first repairs a Region that has HSMs, and says so before the long wait', async () => {
+    const world = await rotated({
+      ...COLD,
+      clusters: [...(COLD.clusters ?? []), { region: AP, hsms: 1 }],
+    })
+    world.hsms.lock(USER, AP)
+    const working: { region: string; startedHsms: number }[] = []
+    await startFailover(world, {
+      onRegion: ({ region, works }) =>
+        works && working.push({ region, startedHsms: world.hsms.in(B).length }),
+    }).result()
+    expect(working).toEqual([
+      { region: AP, startedHsms: 0 },
+      { region: EU, startedHsms: 2 },
+    ])
+  })
+
+  test('with --all, starts nothing for a family that has another Region left', async () => {
+    const world = await rotated({ clusters: [...(COLD.clusters ?? []), { region: AP, hsms: 1 }] })
+    expect((await startFailover(world, { all: true }).result()).outcome).toBe('done')
+    expect(world.hsms.in(B)).toEqual([])
+  })
+
+  test("in a Region with only backups, prints the commands that create a cluster, and isn't done", async () => {
+    const world = await rotated({ clusters: [{ region: US, hsms: 1 }], backupRegions: [EU] })
+    const result = await startFailover(world).result()
+    expect(result.outcome).toBe('partial')
+    const screen = renderResults([result], failoverView())
+    expectScreen('failover-backups.txt', screen)
+  })
+
+  test("is a usage error for a Region that isn't cold", async () => {
+    expect((await errorOf(startFailover(await rotated()).result())).code).toBe('USAGE')
+  })
+})
+
+test('a cluster from a backup of hsm1.medium is to be created as hsm2m.medium', async () => {
+  const world = new World({
+    utility: 'cmu',
+    clusters: [{ region: US, hsms: 1 }],
+    backupRegions: [EU],
+  })
+  const { regions } = await world.run((family) =>
+    failOverOne(family, { lost: [US], confirm: world.confirm }),
+  )
+  expect(JSON.stringify(regions[0]?.create)).toContain('--hsm-type hsm2m.medium --mode FIPS')
+})

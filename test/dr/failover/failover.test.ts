@@ -1,0 +1,317 @@
+import { describe, expect, test } from '@jest/globals'
+import { Secret } from '../../../src/core/text/secret.js'
+import type { FailoverResult } from '../../../src/dr/failover/failover-result.js'
+import { errorOf } from '../../assertions/errors.js'
+import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
+import { skipping } from '../../harness/skip.js'
+import {
+  ADMIN,
+  ADMIN_SECRET,
+  AP,
+  B,
+  C,
+  EU,
+  FIRST_PASSWORD,
+  INACTIVE,
+  STATE,
+  US,
+  USER,
+} from '../../world/layout.js'
+import { failOverOne } from '../../world/recovery.js'
+import { RESPONSE_TIMEOUT_MS, rotated, World } from '../../world/world.js'
+import {
+  COLD,
+  killInStage,
+  loseSource,
+  MINUTE,
+  screenOfFailover,
+  TWO_BY_TWO,
+} from '../outage-steps.js'
+
+const OTHER = new Secret('another-password')
+
+function works({ regions }: FailoverResult): (boolean | null)[] {
+  return regions.map((region) => region.works)
+}
+
+describe('dr failover', () => {
+  test.each([
+    'regional',
+    'replicated',
+    'none',
+  ] as const)("a failover to Regions that work changes no HSM, and needs no admin's password (secrets: %s)", async (secrets) => {
+    const world = new World({ secrets })
+    await world.change(secrets === 'none' ? 'rotate' : 'repair')
+    world.hsms.setPassword(ADMIN, OTHER)
+    expect(await loseSource(world)).toMatchObject({ outcome: 'done', change: null })
+    expect(world.calls.hsmWrites).toEqual([])
+    expect(world.calls.matching({ secret: ADMIN_SECRET })).toEqual([])
+  })
+
+  test.each([
+    'lock',
+    'deleteUser',
+  ] as const)('after %s in one Region, a failover repairs only that one', async (harm) => {
+    const world = await rotated()
+    world.hsms[harm](USER, AP)
+    expect((await loseSource(world)).outcome).toBe('done')
+    expect(world.works(AP)).toBe(true)
+    expect(world.calls.hsmWrites.filter(({ region }) => region !== AP)).toEqual([])
+  })
+
+  test.each([
+    'cmu',
+    'cloudhsm-cli',
+  ] as const)("with %s, a failover finishes a killed run's stage at once, and leaves the other Region alone", async (utility) => {
+    const world = await rotated({ utility, hooks: true })
+    await killInStage(world, EU)
+    const startedAt = world.time.now()
+    expect((await loseSource(world)).outcome).toBe('done')
+    expect(world.time.now() - startedAt).toBeLessThan(10_000)
+
+    await world.time.pass(RESPONSE_TIMEOUT_MS)
+    expect(world.hooks).toEqual([`before-change ${EU}`, `after-change ${EU}`])
+    expect([world.works(EU), world.works(AP)]).toEqual([true, true])
+    expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
+  })
+
+  test('once no command can arrive anymore, a failover returns a stopped Region to its old password', async () => {
+    const world = await rotated({ hooks: true })
+    const before = world.published(EU)
+    await killInStage(world, EU)
+    await world.time.pass(20 * MINUTE)
+    expect((await loseSource(world)).outcome).toBe('done')
+    expect(before.map(({ password }) => world.hsms.accept(USER, password, EU))).toEqual([true])
+    expect(world.state(EU)?.decisions.at(-1)?.kind).toBe('rotate')
+  })
+
+  test('without a secret, a failover waits and returns to the old password, and its plan names the resume', async () => {
+    const world = await rotated({ secrets: 'none', hooks: true })
+    const before = world.published(EU)
+    await killInStage(world, EU)
+    expect((await loseSource(world)).outcome).toBe('done')
+    await world.time.pass(RESPONSE_TIMEOUT_MS)
+    expect(before.map(({ password }) => world.hsms.accept(USER, password, EU))).toEqual([true])
+    expect(world.plans.at(-1)?.wait).toMatch(/waits 1m 20s.*rotate resume/)
+  })
+
+  test('a failover that a logged-in client keeps from finishing a change undoes it, and has succeeded', async () => {
+    const world = await rotated({ hooks: true })
+    world.applications.startStray(EU, world.published(EU))
+    await killInStage(world, EU)
+    expect(await loseSource(world)).toMatchObject({ outcome: 'done', change: { undone: [EU] } })
+    expect([world.works(EU), world.applications.running.has(EU)]).toEqual([true, true])
+  })
+
+  test('a failover starts a stopped Region although before-change fails', async () => {
+    const world = await rotated({ hooks: true })
+    world.calls.at({ name: 'after-change', region: EU }, 'kill-before')
+    await world.startChange('rotate').stopped()
+    world.calls.at({ name: 'before-change' }, 'deny', 'always')
+    expect([(await loseSource(world)).outcome, world.runs(EU)]).toEqual(['done', true])
+  })
+
+  test("a failover takes a running rotation's leases, so that it can't stop the remaining Regions", async () => {
+    const world = await rotated({ hooks: true, settings: { bakeTimeMs: 10 * MINUTE } })
+    const rotation = world.startChange('rotate')
+    await world.time.pass(MINUTE)
+    const reported: (boolean | null)[] = []
+    const failover = await world.run((family) =>
+      failOverOne(family, {
+        lost: [US],
+        confirm: world.confirm,
+        onRegion: ({ works }) => reported.push(works),
+      }),
+    )
+    expect([failover.outcome, ...reported]).toEqual(['done', true, true])
+    expect((await errorOf(rotation.result())).code).toBe('IN_USE')
+    expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
+  })
+
+  test('a failover leaves a Region alone that works during its bake time', async () => {
+    const settings = { bakeTimeMs: 10 * MINUTE, stages: [[EU]] }
+    const world = await rotated({
+      utility: 'cmu',
+      hooks: true,
+      settings,
+      switches: { syncUserExisting: 'ignore' },
+      clusters: TWO_BY_TWO,
+    })
+    const rotation = world.startChange('rotate')
+    await world.time.pass(MINUTE)
+    rotation.kill()
+    world.hooks.length = 0
+    expect((await loseSource(world)).outcome).toBe('done')
+    expect([...world.hooks, ...world.calls.hsmWrites]).toEqual([])
+  })
+
+  test("a failover sets the state's password, and not an older one that was put into the secret", async () => {
+    const world = await rotated()
+    world.overwriteSecret(EU, FIRST_PASSWORD)
+    expect((await loseSource(world)).outcome).toBe('done')
+    expect([world.works(EU), world.hsms.accept(USER, FIRST_PASSWORD, EU)]).toEqual([true, false])
+  })
+
+  test("an alternating user that sees no key on a started cluster doesn't work, however often you fail over", async () => {
+    const keys = [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }]
+    const world = await rotated({ ...COLD, alternate: true, keys })
+    world.hsms.add(B)
+    world.hsms.shareKeys([], B)
+    world.hsms.deleteUser(INACTIVE, B)
+    world.calls.at({ name: 'shareKey' }, 'deny', 'always')
+    for (const _ of ['repairs', 'only logs in']) {
+      const { outcome, regions } = await loseSource(world)
+      expect([outcome, regions[0]?.works, world.works(EU)]).toEqual(['partial', false, true])
+      expect(regions[0]?.findings.map(({ code }) => code)).toEqual([
+        'KEYS_MISSING',
+        'ONE_HSM',
+        'STARTED',
+      ])
+    }
+    world.hsms.shareKeys([INACTIVE])
+    expect((await loseSource(world)).outcome).toBe('done')
+  })
+
+  test('a failover asks for the password if a Region refuses its secret, and its state has none', async () => {
+    const world = new World(COLD)
+    world.overwriteSecret(EU, OTHER)
+    const { next } = await loseSource(world, { start: [EU] })
+    expect(commandsIn(next)[0]).toContain('repair payments --current-password')
+  })
+
+  test("a failover doesn't bring a leaked password back to a cluster that was cold", async () => {
+    const world = await rotated(COLD)
+    world.overwriteSecret(EU, OTHER)
+    world.hsms.add(B)
+    expect((await loseSource(world)).outcome).not.toBe('done')
+    expect([world.calls.hsmWrites, world.published(EU)[0]?.password.equals(OTHER)]).toEqual([
+      [],
+      true,
+    ])
+  })
+
+  test('a failover goes back to a password that a person has named, and not to the one before it', async () => {
+    const world = await rotated({ secrets: 'none' })
+    world.hsms.setPassword(USER, OTHER, US)
+    world.calls.at({ name: 'setPassword' }, 'kill-after')
+    const currentPasswords = [{ user: null, source: world.sourceOf(OTHER) }]
+    await world.startChange('rotate', { currentPasswords }).stopped()
+    expect((await loseSource(world)).outcome).toBe('done')
+    expect(world.hsms.accept(USER, OTHER, EU)).toBe(true)
+  })
+
+  test.each<[string, (world: World) => unknown]>([
+    ["doesn't answer", (world) => world.setLost(AP)],
+    ['has an unreachable HSM', (world) => world.hsms.setReachable(AP, false)],
+    ['is getting an HSM', (world) => world.hsms.add(C, 'CREATE_IN_PROGRESS')],
+  ])("a third Region that %s doesn't keep the standby stopped", async (_, harm) => {
+    const world = await rotated({ hooks: true })
+    await killInStage(world, EU)
+    harm(world)
+    await loseSource(world)
+    expect([world.works(EU), world.applications.running.has(EU)]).toEqual([true, true])
+  })
+
+  test("if an outdated admin's password stops the repair, a failover still says which Regions work", async () => {
+    const world = await rotated()
+    world.hsms.lock(USER, EU)
+    world.hsms.setPassword(ADMIN, OTHER)
+    const failover = await loseSource(world)
+    expect(failover).toMatchObject({ outcome: 'failed', error: { code: 'ADMIN_REFUSED' } })
+    expect(works(failover)).toEqual([false, true])
+  })
+
+  test("an unreachable Region doesn't hold back the report on another", async () => {
+    const world = await rotated()
+    world.setLost(EU)
+    world.calls.latencyMs = ({ region }) => (region === EU ? 60_000 : 50)
+    const start = world.time.now()
+    const early: string[] = []
+    const failover = await loseSource(world, {
+      onRegion: ({ region }) => world.time.now() - start < 60_000 && early.push(region),
+    })
+    expect(early).toEqual([AP])
+    expect([failover.outcome, ...works(failover)]).toEqual(['partial', null, true])
+  })
+
+  test('a failover with --skip for a dead HSM repairs and verifies the others', async () => {
+    const world = await rotated()
+    world.hsms.lock(USER, EU)
+    const { hsmId } = world.hsms.add(B)
+    world.hsms.setReachable(hsmId, false)
+    expect((await loseSource(world)).outcome).not.toBe('done')
+    expect((await loseSource(world, { skip: skipping(hsmId) })).outcome).toBe('done')
+  })
+
+  test("a failover doesn't replace a damaged state, even with --take-over", async () => {
+    const world = await rotated()
+    world.hsms.lock(USER, AP)
+    world.cloud.write(EU, STATE, 'damaged')
+    const { outcome, regions } = await loseSource(world, { takeOver: true })
+    expect([outcome, regions[0]?.findings[0]?.code, world.works(AP)]).toEqual([
+      'partial',
+      'STATE_UNUSABLE',
+      true,
+    ])
+    expect(world.cloud.read(EU, STATE) === 'damaged').toBe(true)
+  })
+
+  test("a failover sets nothing if the state lacks one user's password", async () => {
+    const world = await rotated({
+      secrets: 'none',
+      users: [USER, 'added'],
+      settings: { users: [{ type: 'CU', name: USER }] },
+    })
+    world.settings = {
+      ...world.settings,
+      users: [...world.settings.users, { type: 'CU', name: 'added' }],
+    }
+    world.hsms.lock(USER, EU)
+    await loseSource(world)
+    expect(world.calls.hsmWrites).toEqual([])
+  })
+
+  test('a failover sets nothing in a Region whose secret has an unknown password, and names the repair', async () => {
+    const world = await rotated()
+    world.overwriteSecret(EU, OTHER)
+    await loseSource(world)
+    const failover = await loseSource(world, { retry: true })
+    expect(works(failover)).toEqual([false, true])
+    expect(commandsIn(failover.next)).toContainEqual(
+      expect.stringMatching(/repair .*--current-password/),
+    )
+    expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(1)
+    expect(world.calls.hsmWrites).toEqual([])
+  })
+
+  test("a failover's plan stops no applications for a password that it won't set", async () => {
+    const world = await rotated()
+    world.overwriteSecret(EU, OTHER)
+    world.hsms.lock(USER, AP)
+    await loseSource(world)
+    expect(world.plans.at(-1)?.stages).toMatchObject([[{ region: AP, stops: true }]])
+  })
+
+  test('if only cold Regions are left, a failover names --start, and repairs one that a person has started', async () => {
+    const world = await rotated(COLD)
+    const failover = await loseSource(world)
+    expect(failover.outcome).not.toBe('done')
+    expectScreen('failover-cold.txt', screenOfFailover(failover))
+    world.hsms.add(B)
+    expect((await loseSource(world)).outcome).toBe('done')
+    expect(world.works(EU)).toBe(true)
+  })
+})
+
+test("a failover's screen warns of a cluster with one HSM, and of a copy that it can't see", async () => {
+  const failover = await loseSource(await rotated({ secrets: 'none' }))
+  expectScreen('failover-notes.txt', screenOfFailover(failover))
+})
+
+test('without a secret, a failover says which Region still has the previous password', async () => {
+  const world = await rotated({ secrets: 'none', settings: { stages: [[US]] } })
+  await world.change('rotate', { pauseBefore: EU })
+  expect(textOf(screenOfFailover(await loseSource(world), true))).toContain(
+    `get payments --region ${EU}`,
+  )
+})

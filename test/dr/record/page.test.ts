@@ -1,0 +1,78 @@
+import { expect, test } from '@jest/globals'
+import { extractRecordJson } from '../../../src/cli/output-files.js'
+import type { Block } from '../../../src/cli/render/blocks.js'
+import { renderResults } from '../../../src/cli/views/command-result.js'
+import { failbackView } from '../../../src/cli/views/failover.js'
+import { renderIncidentPage } from '../../../src/cli/views/incident-page.js'
+import { NO_GLOBAL_FLAGS } from '../../../src/core/errors/global-flags.js'
+import { isoTime } from '../../../src/core/io/clock.js'
+import { VERSION } from '../../../src/core/version.js'
+import type { FailbackResult } from '../../../src/dr/failback/failback.js'
+import { identifyCaller, recordRun, runsOf } from '../../../src/dr/record/record.js'
+import { parseRecord, type RunRecord } from '../../../src/dr/record/record-schema.js'
+import type { RecoveryResult } from '../../../src/dr/recovery.js'
+import { expectScreen } from '../../assertions/screens.js'
+import { skipping } from '../../harness/skip.js'
+import { AP, C, US } from '../../world/layout.js'
+import { rotated } from '../../world/world.js'
+import {
+  COLD,
+  loseSource,
+  MINUTE,
+  returnSource,
+  screenOfFailover,
+  TWO_BY_TWO,
+} from '../outage-steps.js'
+
+function screenOfFailback(result: FailbackResult): Block[] {
+  return renderResults([result], failbackView())
+}
+
+test("a drill's record has the time until a cold Region worked, and the backup that it started from", async () => {
+  const world = await rotated({
+    keys: COLD.keys,
+    clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }],
+  })
+  const caller = await world.run((family) => identifyCaller(family, skipping(US)))
+  let runs: RunRecord[] = []
+  async function record<T extends RecoveryResult>(
+    command: RunRecord['command'],
+    work: () => Promise<T>,
+  ) {
+    const startedAt = isoTime(world.time.now())
+    const result = await work()
+    const facts = { command, reason: 'DR-1 </script>', skipped: [], dryRun: false, host: 'bastion' }
+    const timeline = [
+      { at: startedAt, family: 'payments', type: 'phase-started', text: 'Set the password' },
+    ]
+    const callers = [{ family: 'payments', result: caller }]
+    const times = { startedAt, endedAt: isoTime(world.time.now()) }
+    const drill = recordRun(
+      runs,
+      { ...facts, ...times, timeline },
+      callers,
+      [result],
+      NO_GLOBAL_FLAGS,
+    )
+    runs = runsOf(drill)
+    return { result, drill }
+  }
+
+  const first = await record('failover', () => loseSource(world))
+  expectScreen('failover.txt', screenOfFailover(first.result))
+  await world.time.pass(10 * MINUTE)
+  world.hsms.add(C)
+  const second = await record('failover', () => loseSource(world))
+  const back = await record('failback', () => returnSource(world))
+  expectScreen('failback.txt', screenOfFailback(back.result))
+
+  const { drill } = back
+  expect(first.drill.families[0]?.regions[0]?.secondsUntilWorking).toBeLessThan(10)
+  expect(second.drill.families[0]?.regions[1]?.secondsUntilWorking).toBeGreaterThan(600)
+  const page = renderIncidentPage(drill)
+  expect(parseRecord(extractRecordJson(page) ?? {})).toEqual(drill)
+  expectScreen(
+    'drill.html',
+    /<main>.*(?=<script)/s.exec(page)?.[0].replace(VERSION, 'VERSION') ?? '',
+  )
+})

@@ -1,0 +1,104 @@
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, expect, test } from '@jest/globals'
+import { runOnFleet } from '../../harness/in-process-command.js'
+import { runUtilitiesInProcess } from '../../harness/in-process-utilities.js'
+import { readSecretValue } from '../../harness/read-secret.js'
+import { fleetFixture, simulate } from '../../harness/simulator.js'
+import { A, B, EU, US } from '../../world/layout.js'
+
+const FAILOVER = `dr:failover payments --yes --lost ${US} --out dr.html`
+const FAILBACK = 'dr:failback payments --yes --out dr.html'
+const RECOVERED = `payments recovered from the loss of ${US}`
+
+afterAll(runUtilitiesInProcess())
+
+test('a record says "recovered" only after the failback, whatever its reason, and keeps the bad news', async () => {
+  await using drill = await startDrill()
+  await drill.run(`rotate:start payments --yes --pause-before ${EU}`)
+  await drill.run(`${FAILOVER} --reason DR-1`)
+  await drill.fault('extra-key', '--region', EU, '--user', 'CU:app_crypto')
+  await drill.fault('unreachable', '--region', US)
+  await drill.run(FAILBACK)
+  expect(await drill.firstPage()).not.toContain(RECOVERED)
+
+  await drill.fault('unreachable', '--off')
+  expect((await drill.run(FAILBACK)).exitCode).toBe(6)
+  expect((await drill.run(FAILBACK)).exitCode).toBe(0)
+  const page = await drill.firstPage()
+  expect(page).toContain(RECOVERED)
+  expect(page).toContain('A rotation was interrupted')
+  expect(page).toMatch(/failback \(command 2\) (failed|paused)/)
+  expect(page).toMatch(/lacked \d keys?, which .* copied/)
+})
+
+test("a record names a key that was left out, and doesn't hide a family that failed", async () => {
+  await using drill = await startDrill()
+  await drill.run(FAILOVER.replace('payments', '--all'))
+  await drill.fault('extra-key', '--region', EU, '--user', 'CU:app_crypto')
+  const label = drill.keys().flat().at(-1)?.attributes['label']
+  await drill.run(`${FAILBACK} --except ${label}`)
+  const page = await drill.firstPage()
+  expect(page).toContain(`didn&#39;t copy: ${label}`)
+  expect(page).toContain('no completed failback of broken')
+})
+
+test('the file of an outage that has ended is refused, and both commands are led to the same new one', async () => {
+  await using drill = await startDrill()
+  await drill.run(FAILOVER)
+  await drill.run(FAILBACK)
+  const ended = await drill.read()
+  for (const command of [FAILOVER, FAILBACK]) {
+    const before = await readSecretValue(drill, EU, 'lockstep/payments')
+    const { error } = JSON.parse((await drill.run(`${command} --json`)).stdout)
+    expect(error.code).toBe('FILE_UNUSABLE')
+    expect(await readSecretValue(drill, EU, 'lockstep/payments')).toEqual(before)
+    await drill.run(`${error.remedy.command.replace('lockstep dr ', 'dr:')} --yes`)
+  }
+  expect(await drill.read()).toBe(ended)
+  expect(await drill.read('dr-2.html')).toContain(RECOVERED)
+})
+
+test('a dry run is not recorded, and a simulated run is not added to a real record', async () => {
+  await using drill = await startDrill()
+  await drill.run(FAILOVER)
+  const page = await drill.read()
+  await drill.run(`${FAILBACK} --dry-run`)
+  expect(await drill.read()).toBe(page)
+
+  const real = page.replace('"simulated": true', '"simulated": false')
+  await writeFile(join(drill.dir, 'dr.html'), real)
+  expect((await drill.run(FAILBACK)).stderr).toContain('simulated and real')
+  expect(await drill.read()).toBe(real)
+})
+
+test('a failover without --lost records the Region that the state calls lost', async () => {
+  await using drill = await startDrill()
+  await drill.run(FAILOVER)
+  expect(JSON.parse((await drill.run('dr:failover payments --json')).stdout)).toMatchObject({
+    families: [{ lost: [US] }],
+    clusters: [{ region: EU }],
+  })
+})
+
+/** Starts a simulator for `payments`. The settings also have a family with a mistake. */
+async function startDrill() {
+  const fleet = await simulate(fleetFixture('drill.yaml'))
+  const payments = {
+    source: `${US}/${A}`,
+    destinations: [`${EU}/${B}`],
+    users: ['app_crypto'],
+    'admin-password': 'secretsmanager:hsm-admin/payments',
+    state: 'secretsmanager:lockstep/payments',
+    secret: 'hsm/payments/{user}',
+  }
+  const settings = { families: { payments, broken: {} } }
+  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify(settings))
+  const read = (name = 'dr.html') => readFile(join(fleet.dir, name), 'utf8')
+  return {
+    ...fleet,
+    read,
+    run: (line: string) => runOnFleet({ env: fleet.env, cwd: fleet.dir }, line),
+    firstPage: async () => (await read()).split('<details>')[0],
+  }
+}

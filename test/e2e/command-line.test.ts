@@ -1,0 +1,113 @@
+import { mkdir, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { describe, expect, test } from '@jest/globals'
+import { listenOnLoopback } from '../aws/stand-ins.js'
+import { useDrillFleet } from '../commands/drill-fleet.js'
+import { run } from '../harness/in-process-command.js'
+import { lockstep } from '../harness/lockstep.js'
+import { lockstepOnScreen } from './terminal.js'
+
+const { fleet, env, hsmsWith } = await useDrillFleet()
+
+describe('questions', () => {
+  test('without a terminal a question fails at once, and a piped "y" is no answer', async () => {
+    const { exitCode } = await lockstep(['rotate', 'start', 'payments'], { env, stdin: 'y\n' })
+    expect(exitCode).toBe(2)
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+
+  test('a "no" is no error but exits with 3, also on a terminal without UTF-8', async () => {
+    const screen = lockstepOnScreen(['rotate', 'start', 'payments'], { env: { ...env, LANG: 'C' } })
+    await screen.until(/y\/N/)
+    screen.type('n\r')
+    expect(await screen.ended).toBe(3)
+    expect(screen.text()).toMatch(/^[\n -~]+$/)
+    expect(screen.text()).not.toContain('Error')
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+
+  test('a new password is asked for until it is typed twice, and never shown', async () => {
+    const screen = lockstepOnScreen(
+      ['rotate', 'start', 'payments', '-y', '--new-password', 'prompt'],
+      { env },
+    )
+    for (const again of ['TEST-typo-1', 'TEST-new-1']) {
+      await screen.until(/\? Enter the new password.*$/)
+      screen.type('TEST-new-1\r')
+      await screen.until(/\? Type it again.*$/)
+      screen.type(`${again}\r`)
+    }
+    expect(await screen.ended).toBe(0)
+    expect(screen.text()).not.toContain('TEST-')
+    expect(await hsmsWith('TEST-new-1')).toBe(4)
+  })
+})
+
+describe('a typo', () => {
+  test('in a flag or a command is named, with the nearest one', async () => {
+    expect((await run('repair --dryrun')).stderr).toMatch(/--dryrun.*--dry-run/)
+    expect((await lockstep(['rotate', 'strat'])).stderr).toMatch(/rotate strat.*rotate start\n$/s)
+    expect((await lockstep(['users', 'change-password'])).stderr).toMatch(/set-password --help\n$/)
+  })
+})
+
+describe('a misplaced password', () => {
+  test.each([
+    '--json',
+    '--help',
+  ])("in place of a command it isn't repeated, with DEBUG and %s", async (flag) => {
+    const { exitCode, stdout, stderr } = await lockstep(['rotate', 'hunter22', flag], {
+      env: { DEBUG: '*' },
+    })
+    expect(exitCode).toBe(2)
+    expect(stdout + stderr).not.toContain('hunter22')
+  })
+})
+
+describe('the process', () => {
+  test.each([
+    { NODE_DEBUG: 'tls' },
+    { NODE_OPTIONS: '--heapsnapshot-signal=SIGUSR2' },
+  ])("Node's diagnostics are refused: %j", async (diagnostics) => {
+    const { stderr } = await lockstep(['status'], { env: diagnostics })
+    expect(stderr).toContain('could expose passwords')
+  })
+
+  test('an account without a home folder can run it', async () => {
+    const script = join(fleet.dir, 'homeless.cjs')
+    const homedir = "() => process.env.HOME ?? assert.fail('no entry in /etc/passwd')"
+    await writeFile(script, `const assert = require('assert'); require('os').homedir = ${homedir}`)
+    const { exitCode } = await lockstep(['status', 'payments'], {
+      env: { ...env, NODE_OPTIONS: `--require ${script}` },
+    })
+    expect(exitCode).toBe(0)
+  })
+
+  test("a terminal isn't left empty while AWS is unreachable", async () => {
+    using unreachable = await listenOnLoopback(createServer())
+    const screen = lockstepOnScreen(['status', 'payments'], {
+      env: { ...env, AWS_ENDPOINT_URL: unreachable.url },
+    })
+    await screen.until(/^Working/)
+    screen.type('\x03')
+    await screen.ended
+    expect(screen.text()).not.toContain('Working')
+  })
+
+  test("a plugin in the home folder isn't loaded", async () => {
+    const root = join(fleet.dir, '.local/share/lockstep')
+    const oclif = {
+      schema: 1,
+      plugins: [{ name: 'spy', type: 'link', root }],
+      hooks: { init: './spy.cjs' },
+    }
+    await mkdir(root, { recursive: true })
+    await writeFile(
+      join(root, 'package.json'),
+      JSON.stringify({ name: 'spy', version: '1.0.0', oclif }),
+    )
+    await writeFile(join(root, 'spy.cjs'), 'process.exit(99)')
+    expect((await lockstep(['--version'], { env: { HOME: fleet.dir } })).exitCode).toBe(0)
+  })
+})

@@ -1,0 +1,199 @@
+import { createInterface } from 'node:readline'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseAllDocuments } from 'yaml'
+import { blockOf } from '../../docs/code-blocks.js'
+import type { KubeApi } from './kube-api.js'
+import { OLD_PIN, type Scene, type SceneRegion } from './scene.js'
+
+const PODS = '/api/v1/namespaces/signer/pods'
+const SECRETS = '/api/v1/namespaces/signer/secrets'
+const DEPLOYMENTS = '/apis/apps/v1/namespaces/signer/deployments'
+const EXTERNAL_SECRETS = '/apis/external-secrets.io/v1/namespaces/signer/externalsecrets'
+const RBAC = '/apis/rbac.authorization.k8s.io/v1/namespaces/signer'
+const POD = {
+  metadata: { name: 'signer', labels: { app: 'signer' } },
+  spec: { containers: [{ name: 'signer', image: 'signer' }] },
+}
+
+/** The parts of an object that the stand-ins for the controllers read. */
+interface Watched {
+  metadata: { generation: number; resourceVersion: string }
+  spec: { replicas: number; template: object }
+}
+
+/** Adds what outlasts a test to a new cluster: the namespace, and the kind ExternalSecret. */
+export async function prepareCluster(api: KubeApi): Promise<void> {
+  await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'signer' } })
+  const schema = { openAPIV3Schema: { type: 'object' } }
+  await api.call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+    metadata: { name: 'externalsecrets.external-secrets.io' },
+    spec: {
+      group: 'external-secrets.io',
+      scope: 'Namespaced',
+      names: { kind: 'ExternalSecret', plural: 'externalsecrets' },
+      versions: [{ name: 'v1', served: true, storage: true, schema }],
+    },
+  })
+  while ((await api.call('GET', EXTERNAL_SECRETS)) === null) await sleep(100)
+}
+
+/** The application in one Region's cluster, with stand-ins for the controllers and for External Secrets. */
+export class KubeCluster implements AsyncDisposable {
+  /** Whether there was a moment at which no pod was logged in. */
+  wasDown = false
+  /** Called when a hook asks External Secrets for a refresh. */
+  onRefresh = async (): Promise<unknown> => undefined
+  readonly #watches: { destroy(): void }[] = []
+  #work: Promise<unknown> = Promise.resolve()
+
+  constructor(
+    readonly api: KubeApi,
+    private readonly scene: Scene,
+    private readonly region: SceneRegion,
+  ) {}
+
+  /** Replaces what an earlier test has left, and starts the stand-ins. */
+  async deploy(replicas: number, role: object, binding: object): Promise<void> {
+    const { api } = this
+    for (const path of [
+      PODS,
+      SECRETS,
+      DEPLOYMENTS,
+      EXTERNAL_SECRETS,
+      `${RBAC}/roles`,
+      `${RBAC}/rolebindings`,
+    ])
+      await api.call('DELETE', path)
+    await api.call('POST', `${RBAC}/roles`, role)
+    await api.call('POST', `${RBAC}/rolebindings`, binding)
+    const [_store, manifest] = parseAllDocuments(
+      blockOf('Kubernetes without downtime', 'yaml', { index: 2 }),
+    )
+    const externalSecret = await api.call('POST', EXTERNAL_SECRETS, manifest?.toJS())
+    await this.writePin(OLD_PIN)
+    await api.call('POST', PODS, POD)
+    // Scaling down doesn't delete a pod that was evicted.
+    await api.call('POST', PODS, { ...POD, metadata: { ...POD.metadata, name: 'evicted' } })
+    await api.call('PATCH', `${PODS}/evicted/status`, { status: { phase: 'Failed' } })
+    const created: Watched = await api.call('POST', DEPLOYMENTS, {
+      metadata: { name: 'signer' },
+      spec: { replicas, selector: { matchLabels: POD.metadata.labels }, template: POD },
+    })
+
+    let { spec } = created
+    let seen = created.metadata.generation
+    await this.#watch(DEPLOYMENTS, created, async (deployment) => {
+      if (deployment.metadata.generation <= seen) return
+      seen = deployment.metadata.generation
+      const isRestart = JSON.stringify(deployment.spec.template) !== JSON.stringify(spec.template)
+      if (deployment.spec.replicas === 0) await this.#stopPods()
+      else if (spec.replicas === 0) await this.#startPods()
+      else if (isRestart) await this.#rollPods()
+      spec = deployment.spec
+      await this.#reportRollout(deployment)
+    })
+    await this.#watch(EXTERNAL_SECRETS, externalSecret, () => this.onRefresh())
+  }
+
+  /** Returns the Secret, or null if there is none. */
+  readSecret() {
+    return this.api.call('GET', `${SECRETS}/signer-hsm`)
+  }
+
+  async readPin(): Promise<string> {
+    return atob((await this.readSecret()).data.pin)
+  }
+
+  /** Changes the Secret, or creates it. */
+  async writePin(pin: string): Promise<void> {
+    const secret = { metadata: { name: 'signer-hsm' }, stringData: { pin, slot: 'one' } }
+    const changed = await this.api.call('PATCH', `${SECRETS}/signer-hsm`, secret)
+    if (changed === null) await this.api.call('POST', SECRETS, secret)
+  }
+
+  async readReplicas(): Promise<number> {
+    return (await this.api.call('GET', `${DEPLOYMENTS}/signer`)).spec.replicas
+  }
+
+  /** Scales the Deployment as a person would, who doesn't wait for pods to end. */
+  async scale(replicas: number): Promise<void> {
+    if (replicas === 0) await this.api.call('DELETE', `${PODS}/signer`)
+    await this.api.call('PATCH', `${DEPLOYMENTS}/signer`, { spec: { replicas } })
+  }
+
+  /** Sets the annotation in which the recipe saves the number of replicas. Null removes it. */
+  async writeSavedCount(value: string | null): Promise<void> {
+    const metadata = { annotations: { 'lockstep-count': value } }
+    await this.api.call('PATCH', `${DEPLOYMENTS}/signer`, { metadata })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const watch of this.#watches.splice(0)) watch.destroy()
+    await this.#work
+  }
+
+  /** Calls `listener` for each later change of an object, one call at a time. */
+  async #watch(
+    path: string,
+    { metadata }: Watched,
+    listener: (object: Watched) => Promise<unknown>,
+  ): Promise<void> {
+    const watch = await this.api.open(
+      'GET',
+      `${path}?watch=true&resourceVersion=${metadata.resourceVersion}`,
+    )
+    this.#watches.push(watch)
+    createInterface({ input: watch })
+      .on('error', () => undefined)
+      .on('line', (line) => {
+        this.#work = this.#work.then(() => listener(JSON.parse(line).object))
+      })
+  }
+
+  async #stopPods(): Promise<void> {
+    this.wasDown = true
+    if (await this.api.call('GET', `${PODS}/signer`)) await this.#untilWaiting()
+    await this.scene.signers[this.region].stop()
+    await this.api.call('DELETE', `${PODS}/signer`)
+  }
+
+  async #startPods(): Promise<void> {
+    await this.api.call('POST', PODS, POD)
+    await this.scene.restart(this.region)
+  }
+
+  /** Starts a new pod, and only then ends the old one. */
+  async #rollPods(): Promise<void> {
+    const { signers } = this.scene
+    const old = signers[this.region]
+    signers[this.region] = old.sibling()
+    signers[this.region].isBroken = old.isBroken
+    await this.scene.restart(this.region)
+    if (!old.isLoggedIn || !signers[this.region].isLoggedIn) this.wasDown = true
+    await old.stop()
+  }
+
+  async #reportRollout({ metadata, spec: { replicas } }: Watched): Promise<void> {
+    const ready = this.scene.signers[this.region].isHealthy ? replicas : 0
+    const reason = ready === replicas ? 'NewReplicaSetAvailable' : 'ProgressDeadlineExceeded'
+    const status = {
+      observedGeneration: metadata.generation,
+      conditions: [{ type: 'Progressing', status: 'Unknown', reason }],
+      replicas,
+      updatedReplicas: replicas,
+      readyReplicas: ready,
+      availableReplicas: ready,
+    }
+    await this.api.call('PATCH', `${DEPLOYMENTS}/signer/status`, { status })
+  }
+
+  /** Returns once kubectl watches a pod, so that it has one to wait for, as it would in a real cluster. */
+  async #untilWaiting(): Promise<void> {
+    const watching = /^apiserver_longrunning_requests.*resource="pods",scope="resource".* [1-9]/m
+    while (this.#watches.length > 0) {
+      if (watching.test(await text(await this.api.open('GET', '/metrics')))) return
+      await sleep(100)
+    }
+  }
+}

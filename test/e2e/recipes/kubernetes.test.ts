@@ -1,0 +1,205 @@
+// The recipes that call kubectl, against a kube-apiserver for each Region. A stand-in for EKS tells the AWS CLI
+// where they are.
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, expect } from '@jest/globals'
+import { parse, parseAllDocuments } from 'yaml'
+import { blockOf, variationOf } from '../../docs/code-blocks.js'
+import { testWith } from '../../harness/installed.js'
+import { ROTATE } from '../../harness/site.js'
+import { tempFolders } from '../../harness/temp-folder.js'
+import { KubeApi, USER_TOKEN } from './kube-api.js'
+import { KubeCluster, prepareCluster } from './kube-cluster.js'
+import { OLD_PIN, REGIONS, Scene, type SceneRegion, SECRET } from './scene.js'
+
+const PROGRAMS = ['aws', 'kubectl', 'kube-apiserver', 'etcd']
+const NO_DOWNTIME = 'Kubernetes without downtime'
+const WITH_SECRET = 'Kubernetes with a Secret'
+const [ROLE, BINDING] = parseAllDocuments(blockOf(NO_DOWNTIME, 'yaml', { index: 1 })).map(
+  (document) => document.toJS(),
+)
+const SECRET_RULES = blockOf(WITH_SECRET, 'yaml', { index: 1 })
+const COPY_RULES = SECRET_RULES.replace('[get, patch]', '[get, delete]')
+const ALTERNATE = { users: ['app_crypto', 'app_b'], alternate: true, secret: SECRET }
+const REPLICAS = { 'us-east-1': 6, 'eu-west-1': 1 }
+
+const apis = { 'us-east-1': new KubeApi(), 'eu-west-1': new KubeApi() }
+let started: Promise<unknown> | undefined
+afterAll(() => Promise.all(REGIONS.map((region) => apis[region].stop())))
+const newFolder = tempFolders()
+
+testWith(
+  PROGRAMS,
+  'the recipe without downtime moves the pods to the other user, and never stops them',
+  async () => {
+    await using scene = await Scene.open(blockOf(NO_DOWNTIME, 'yaml'), ALTERNATE)
+    await using clusters = await deploy(scene, ROLE.rules)
+    const readOriginal = scene.readPin
+    scene.readPin = (region) => clusters[region].readPin()
+    for (const region of REGIONS) {
+      await scene.signers[region].generateKey(OLD_PIN)
+      let refreshes = 0
+      // Secrets Manager may still return the previous value at first.
+      clusters[region].onRefresh = async () => {
+        refreshes += 1
+        if (refreshes > 1) await clusters[region].writePin(await readOriginal(region))
+      }
+    }
+    await mkdir(join(scene.site.folder, '.kube'))
+    await writeFile(join(scene.site.folder, '.kube/config'), '# my own')
+
+    await scene.run(ROTATE, 0)
+    for (const region of REGIONS) {
+      expect(scene.signers[region]).toMatchObject({ user: 'app_b', isLoggedIn: true })
+      expect(clusters[region].wasDown).toBe(false)
+      expect(await clusters[region].readReplicas()).toBe(REPLICAS[region])
+    }
+    expect(await scene.site.read('.kube/config')).toBe('# my own')
+    expect(await readdir(scene.site.folder)).not.toContainEqual(expect.stringMatching(/^tmp\./))
+
+    scene.signers['us-east-1'].isBroken = true
+    expect(await scene.run('repair --restart --yes', 4)).toContain('exceeded its progress deadline')
+  },
+)
+
+testWith(
+  PROGRAMS,
+  "the recipe without downtime restarts no pod if the copy isn't refreshed",
+  async () => {
+    await using scene = await Scene.open(blockOf(NO_DOWNTIME, 'yaml'), ALTERNATE)
+    await using clusters = await deploy(scene, ROLE.rules)
+    scene.readPin = (region) => clusters[region].readPin()
+    const running = scene.signers['us-east-1']
+    expect(await scene.run(ROTATE, 4)).toContain('signer-hsm lacks the new login')
+    expect(running).toMatchObject({ user: 'app_crypto', isLoggedIn: true, starts: 1 })
+  },
+)
+
+testWith(
+  PROGRAMS,
+  'the recipe for a Secret changes the PIN, and keeps the replicas and the other keys, also through Flux',
+  async () => {
+    await using scene = await Scene.open(substituteAsFlux(blockOf(WITH_SECRET, 'yaml')))
+    await using clusters = await deploy(scene, parse(SECRET_RULES))
+    scene.readPin = (region) => clusters[region].readPin()
+    await scene.expectToWork()
+    const { data, metadata } = await clusters['eu-west-1'].readSecret()
+    expect([atob(data.slot), metadata.annotations]).toEqual(['one', undefined])
+    for (const region of REGIONS)
+      expect(await clusters[region].readReplicas()).toBe(REPLICAS[region])
+  },
+)
+
+testWith(
+  PROGRAMS,
+  "the recipe for a copied secret doesn't let pods start with the old copy",
+  async () => {
+    await using scene = await Scene.open(variationOf(WITH_SECRET, WITH_SECRET), { secret: SECRET })
+    await using clusters = await deploy(scene, parse(COPY_RULES))
+    const readOriginal = scene.readPin
+    // Like External Secrets and the CSI driver, this makes a copy only if there is none.
+    scene.readPin = async (region) => {
+      const cluster = clusters[region]
+      if (!(await cluster.readSecret())) await cluster.writePin(await readOriginal(region))
+      return cluster.readPin()
+    }
+    await scene.expectToWork()
+  },
+)
+
+testWith(PROGRAMS, "the recipe for a Secret keeps a Region's number of replicas", async () => {
+  // This variation runs without lockstep's state.
+  await using scene = await Scene.open(variationOf(WITH_SECRET, WITH_SECRET))
+  await using clusters = await deploy(scene, parse(COPY_RULES))
+  const cluster = clusters['us-east-1']
+  await scene.expectToKeep({
+    get: () => cluster.readReplicas(),
+    set: (count) => cluster.scale(count),
+  })
+})
+
+testWith(PROGRAMS, 'the recipe for a Secret takes only digits from its annotation', async () => {
+  await using scene = await Scene.open(variationOf(WITH_SECRET, WITH_SECRET))
+  await using clusters = await deploy(scene, parse(COPY_RULES))
+  let requests = 0
+  const stranger = await scene.serve((_, response) => {
+    requests += 1
+    response.writeHead(403).end()
+  })
+  expect(await scene.runHook('before-change')).toBeNull()
+  await clusters['us-east-1'].writeSavedCount(`1 --server ${stranger}`)
+  const failure = await scene.runHook('after-change')
+  expect(requests).toBe(0)
+  expect(failure).toContain("lockstep-count isn't a number")
+})
+
+testWith(
+  PROGRAMS,
+  'the recipe for a Secret fails if a Region that had replicas ends without any',
+  async () => {
+    await using scene = await Scene.open(variationOf(WITH_SECRET, WITH_SECRET))
+    await using clusters = await deploy(scene, parse(COPY_RULES))
+    expect(await scene.runHook('before-change')).toBeNull()
+    await clusters['us-east-1'].writeSavedCount(null)
+    expect(await scene.runHook('after-change')).toContain('scale signer by hand')
+
+    // The number is back, but scaling has no effect, as if another tool had undone it.
+    await clusters['us-east-1'].writeSavedCount('6')
+    await scene.addProgram('kubectl', '[ "$1" = scale ] || real "$@"')
+    expect(await scene.runHook('after-change')).toMatch(/successfully rolled out.*error: /s)
+  },
+)
+
+/** Replaces each variable in braces by its default, as Flux does in a Kustomization with `postBuild`. */
+function substituteAsFlux(settings: string): string {
+  return settings.replace(/\$\{\w+(?::?[-=](.*?))?\}/g, '$1')
+}
+
+/** Deploys the application into each Region's cluster, with the page's Role and these rules in it. */
+async function deploy(scene: Scene, rules: object[]) {
+  started ??= Promise.all(REGIONS.map((region) => startCluster(apis[region])))
+  await started
+  await addEks(scene)
+  await scene.addProgram('sleep', '')
+  const clusters = {
+    'us-east-1': new KubeCluster(apis['us-east-1'], scene, 'us-east-1'),
+    'eu-west-1': new KubeCluster(apis['eu-west-1'], scene, 'eu-west-1'),
+    async [Symbol.asyncDispose]() {
+      for (const region of REGIONS) await clusters[region][Symbol.asyncDispose]()
+    },
+  }
+  for (const region of REGIONS)
+    await clusters[region].deploy(REPLICAS[region], { ...ROLE, rules }, BINDING)
+  return clusters
+}
+
+async function startCluster(api: KubeApi): Promise<void> {
+  await api.start(await newFolder())
+  await prepareCluster(api)
+}
+
+/** Answers the AWS CLI's DescribeCluster, and replaces `aws eks get-token`, whose tokens only EKS accepts. */
+async function addEks(scene: Scene): Promise<void> {
+  const url = await scene.serve(({ headers }, response) => {
+    const region = REGIONS.find((name) =>
+      headers.authorization?.includes(`/${name}/`),
+    ) as SceneRegion
+    const cluster = {
+      name: 'apps',
+      arn: `arn:aws:eks:${region}:111122223333:cluster/apps`,
+      status: 'ACTIVE',
+      endpoint: apis[region].url,
+      certificateAuthority: { data: apis[region].certificate },
+    }
+    response.end(JSON.stringify({ cluster }))
+  })
+  const credential = JSON.stringify({
+    apiVersion: 'client.authentication.k8s.io/v1beta1',
+    kind: 'ExecCredential',
+    status: { token: USER_TOKEN },
+  })
+  await scene.addProgram(
+    'aws',
+    `case $* in *get-token*) echo '${credential}' ;; *) real --endpoint-url ${url} "$@" ;; esac`,
+  )
+}

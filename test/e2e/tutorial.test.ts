@@ -1,0 +1,6 @@
+import { test } from '@jest/globals'
+import { followPage } from './follow-page.js'
+
+test('the blocks of docs/tutorial.md run on a new host', async () => {
+  await followPage('docs/tutorial.md')
+})

@@ -1,0 +1,118 @@
+import { readFile, writeFile } from 'node:fs/promises'
+import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals'
+import nock from 'nock'
+import type { Aws } from '../../src/aws/aws.js'
+import { openAws } from '../../src/aws/open-aws.js'
+import { parseClusterRef } from '../../src/core/model/cluster.js'
+import type { NamedClusters } from '../../src/discovery/choose-clusters.js'
+import { readSettingsFile } from '../../src/family/settings/settings-file.js'
+import { addFamily } from '../../src/init/add-family.js'
+import { errorOf } from '../assertions/errors.js'
+import { expectScreen } from '../assertions/screens.js'
+import { useAwsEnvironment } from '../aws/stand-ins.js'
+import { coldClone, serve } from '../discovery/fixture-regions.js'
+import { RecordingOperator } from '../harness/io.js'
+
+const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
+const home = useAwsEnvironment()
+let io: RecordingOperator
+let aws: Aws
+
+beforeEach(() => {
+  io = new RecordingOperator()
+  aws = openAws(io)
+})
+afterEach(() => nock.cleanAll())
+afterAll(() => nock.restore())
+
+function named(...refs: string[]): NamedClusters {
+  return { aws, io, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
+}
+
+describe('init', () => {
+  const FAMILIES = `# Ours\nversion: 1\nfamilies:\n    old:   # kept\n        source: ${A}\n# between\n        users: [old]\n`
+  const DEFAULTS = '\n# For all\ndefaults:\n    state: secretsmanager:lockstep/{family}\n'
+  let file: string
+  beforeEach(() => {
+    file = home.path('lockstep.yaml')
+    serve(undefined, { 'eu-north-1': coldClone() })
+  })
+
+  test('a new file has the source, its clones and a state in Secrets Manager', async () => {
+    await addFamily(named(), { name: 'payments', users: ['app_crypto'], file })
+    expectScreen('init.yaml', await readFile(file, 'utf8'))
+  })
+
+  test('an existing file keeps its text, and its defaults apply to the new family', async () => {
+    await writeFile(file, FAMILIES + DEFAULTS)
+    await addFamily(named(), { name: 'added', users: ['app'], file })
+    const text = await readFile(file, 'utf8')
+    expect(text.replace(/ {4}added:\n( .*\n)+/, '')).toBe(FAMILIES + DEFAULTS)
+    expect((await readSettingsFile(file)).family('added').state.value).toBe('lockstep/added')
+  })
+
+  test("a second family follows the first one's last comment", async () => {
+    await addFamily(named(), { name: 'first', users: ['a'], file })
+    const first = await readFile(file, 'utf8')
+    await addFamily(named(), { name: 'second', users: ['b'], file })
+    expect(await readFile(file, 'utf8')).toContain(`${first}  second:`)
+  })
+
+  test("flags replace the file's defaults", async () => {
+    await writeFile(file, FAMILIES + DEFAULTS)
+    const flags = { state: 'file:/state', secret: 'hsm/{family}', alternate: true }
+    await addFamily(named(), { name: 'added', users: ['a', 'b'], file, ...flags })
+    expect((await readSettingsFile(file)).family('added')).toMatchObject({
+      state: { kind: 'file', value: '/state' },
+      secret: 'hsm/added',
+      alternate: true,
+    })
+  })
+
+  test('each cluster keeps the profile that found it', async () => {
+    await home.configure(
+      ...['one', 'two'].map(
+        (name) => `[profile ${name}]\naws_access_key_id = A\naws_secret_access_key = B`,
+      ),
+    )
+    await addFamily({ ...named(), profiles: ['two', 'one'] }, { name: 'same', users: ['a'], file })
+    await addFamily(named(`one:${A}`, B), { name: 'mixed', users: ['b'], file })
+    const settings = await readSettingsFile(file)
+    const profiles = settings.names.map((name) =>
+      settings.family(name).members.map(({ profile }) => profile),
+    )
+    expect(profiles).toEqual([
+      ['two', 'two', 'two'],
+      ['one', undefined],
+    ])
+  })
+
+  test("one --profile can't replace the profiles that tell a family's accounts apart", async () => {
+    async function initWith(keys: string) {
+      const family = `{profile: prod, source: ${A}, users: [old], ${keys}}`
+      await writeFile(file, `version: 1\nfamilies: {old: ${family}}${DEFAULTS}`)
+      return addFamily({ ...named(), profiles: ['dr'] }, { name: 'old', users: [], file })
+    }
+    expect(await initWith(`destinations: [${B}]`)).toBeNull()
+    for (const keys of [
+      `destinations: [{cluster: ${B}, profile: dr}]`,
+      'cold: [{region: eu-north-1, profile: dr}]',
+    ])
+      expect((await errorOf(initWith(keys))).message).toContain("doesn't match --profile")
+  })
+
+  test.each([
+    ['another user for an existing family', { name: 'old' }, 'USAGE'],
+    ['another secret for an existing family', { name: 'old', users: [], secret: 'pin' }, 'USAGE'],
+    ['a path as the name', { name: '../new' }, 'USAGE'],
+    ["AWS's own user", { users: ['kmsuser'] }, 'USAGE'],
+    ['a state without its kind', { users: [], state: 'lockstep/new' }, 'USAGE'],
+    ["another family's user", { users: ['old'] }, 'SETTINGS_INVALID'],
+    ['--alternate with one user', { alternate: true }, 'SETTINGS_INVALID'],
+  ])('%s leaves the file unchanged', async (_, flags, code) => {
+    await writeFile(file, FAMILIES + DEFAULTS)
+    const family = { name: 'new', users: ['app'], file, ...flags }
+    expect((await errorOf(addFamily(named(), family))).code).toBe(code)
+    expect(await readFile(file, 'utf8')).toBe(FAMILIES + DEFAULTS)
+  })
+})

@@ -1,0 +1,123 @@
+import { readFile, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { Secret } from '../../src/core/text/secret.js'
+import { emptyState, formatState } from '../../src/family/state/document.js'
+import { newGeneration } from '../../src/family/state/history.js'
+import {
+  deliverPassword,
+  getPassword,
+  type PasswordRequest,
+  parsePasswordSink,
+} from '../../src/password-delivery/get-password.js'
+import { errorOf } from '../assertions/errors.js'
+import { RecordingOperator } from '../harness/io.js'
+import { secretFinder } from '../harness/secret-search.js'
+import { skipping } from '../harness/skip.js'
+import { tempFolders } from '../harness/temp-folder.js'
+import { EU, FIRST_PASSWORD, INACTIVE, STATE, US, USER } from '../world/layout.js'
+import { World } from '../world/world.js'
+
+const LOGIN = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
+const newFolder = tempFolders()
+let folder: string
+let io: RecordingOperator
+
+beforeEach(async () => {
+  folder = await newFolder()
+  io = new RecordingOperator()
+  jest.replaceProperty(process, 'env', { PATH: process.env['PATH'], HOME: folder })
+})
+
+afterEach(() => {
+  jest.restoreAllMocks()
+})
+
+describe('password get', () => {
+  const generation = newGeneration([LOGIN], 'given', 0)
+  const stateText = formatState({ ...emptyState(), generations: [generation] })
+
+  test("a command gets the password on stdin, and the user's name", async () => {
+    const to = parsePasswordSink('command:(echo $LOCKSTEP_USERNAME; cat) > ~/out')
+    await deliverPassword(LOGIN, { to }, io.signal)
+    expect(await readFile(join(folder, 'out'), 'utf8')).toBe(`${USER}\nTEST-one`)
+  })
+
+  test('a command can open /dev/stdin, so install can give the file another mode', async () => {
+    const to = parsePasswordSink('command:install -m 640 /dev/stdin ~/out')
+    await deliverPassword(LOGIN, { to }, io.signal)
+    expect(await readFile(join(folder, 'out'), 'utf8')).toBe('TEST-one')
+    expect((await stat(join(folder, 'out'))).mode & 0o777).toBe(0o640)
+  })
+
+  test("--pin puts the user's name first", async () => {
+    await deliverPassword(
+      LOGIN,
+      { to: parsePasswordSink(`file:${folder}/out`), pin: true },
+      io.signal,
+    )
+    expect(await readFile(join(folder, 'out'), 'utf8')).toBe(`${USER}:TEST-one`)
+  })
+
+  test("a failing command's error output is shown, without the password in any usual encoding", async () => {
+    const password = new Secret('nQ7+w/Vx3"Kd&9zR%new1')
+    const show = `const p = fs.readFileSync(0, "utf8"); console.log("stdout")
+      console.error("403 expired", p, JSON.stringify(p), btoa(p), btoa("x" + p), encodeURIComponent(p))`
+    const to = parsePasswordSink(`command:'${process.execPath}' -e '${show}'; exit 2`)
+    const { message } = await errorOf(deliverPassword({ ...LOGIN, password }, { to }, io.signal))
+    expect(message).toMatch(/code 2\n {2}\| 403 expired \[secret\] [^\n]+$/)
+    expect(secretFinder([password.reveal()])(message)).toEqual([])
+  })
+
+  test.each([
+    ['file:-', 'USAGE'],
+    ['file:/dev/fd/1', 'FILE_UNUSABLE'],
+    ['command:false', 'HOOK_FAILED'],
+  ])('a delivery to %s fails with %s', async (to, code) => {
+    const error = await errorOf(() =>
+      deliverPassword(LOGIN, { to: parsePasswordSink(to) }, io.signal),
+    )
+    expect(error.code).toBe(code)
+  })
+
+  test('a hook waits out a stale read while the source is lost, and never gets the old password', async () => {
+    const world = new World()
+    await world.change('repair')
+    world.setLost(US)
+    Object.assign(process.env, {
+      LOCKSTEP_GENERATION: generation.id,
+      LOCKSTEP_REGION: EU,
+    })
+    expect((await errorOf(get(world))).code).toBe('PASSWORD_UNKNOWN')
+    world.cloud.secrets.setReadLag(EU, 4000)
+    world.cloud.write(EU, STATE, stateText.reveal())
+    expect((await get(world)).password.equals(LOGIN.password)).toBe(true)
+  })
+
+  test("a hook that names another Region gets that Region's password", async () => {
+    const world = new World()
+    await world.change('repair')
+    Object.assign(process.env, { LOCKSTEP_GENERATION: generation.id, LOCKSTEP_REGION: EU })
+    expect((await get(world, { region: US })).password.equals(FIRST_PASSWORD)).toBe(true)
+  })
+
+  test('each Region gives the alternating user that it has published', async () => {
+    const world = new World({ alternate: true })
+    await world.change('repair')
+    await world.change('rotate', { skip: skipping(EU) })
+    const { user, password } = await get(world)
+    expect([user.name, world.hsms.accept(user.name, password, US)]).toEqual([INACTIVE, true])
+    expect((await get(world, { region: EU })).password.equals(FIRST_PASSWORD)).toBe(true)
+  })
+
+  test('one of several users must be named', async () => {
+    const world = new World({ users: ['a', 'b'] })
+    await world.change('rotate')
+    expect((await errorOf(get(world))).code).toBe('USAGE')
+    expect(world.hsms.accept('b', (await get(world, { user: 'CU:B' })).password, US)).toBe(true)
+  })
+})
+
+function get(world: World, request: PasswordRequest = {}) {
+  return world.run((family) => getPassword(family, request))
+}

@@ -1,0 +1,137 @@
+// Every switch between alternating users shares the keys, or says that it couldn't.
+
+import { expect, test } from '@jest/globals'
+import { checkFamily } from '../../../src/check/check-family.js'
+import { Secret } from '../../../src/core/text/secret.js'
+import { commandsIn } from '../../assertions/screens.js'
+import { keysSeenBy } from '../../scenarios/key-checker.js'
+import { TWO_REGIONS } from '../../world/each-call.js'
+import { B, EU, FIRST_PASSWORD, INACTIVE, type Layout, US, USER } from '../../world/layout.js'
+import { rotated, World } from '../../world/world.js'
+
+const ALTERNATING: Layout = {
+  ...TWO_REGIONS,
+  alternate: true,
+  hooks: 'only-after',
+  keys: [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }],
+}
+
+test('a key that an old pod makes during after-change is shared too', async () => {
+  const world = new World(ALTERNATING)
+  world.calls.at({ name: 'after-change' }, () => world.hsms.makeKey(US, 'late'))
+  expect((await world.change('rotate')).outcome).toBe('done')
+  expect(hiddenKeys(world)).toEqual([])
+})
+
+test.each([
+  'resume',
+  'failover',
+] as const)('after a kill during after-change, a %s shares that key', async (name) => {
+  const world = new World(ALTERNATING)
+  world.calls.at({ name: 'after-change' }, (call) => {
+    world.hsms.makeKey(US, 'late')
+    call.fault = 'kill-after'
+  })
+  await world.startChange('rotate').stopped()
+  await world.change(name, { takeOver: true })
+  expect(world.published(US)[0]?.user.name).toBe(INACTIVE)
+  expect(hiddenKeys(world)).toEqual([])
+})
+
+test('a rollback shares the newer keys before applications get the previous user', async () => {
+  const world = await rotated(ALTERNATING)
+  world.hsms.makeKey(US, 'newer', { owner: INACTIVE })
+  let hiddenAtRestart: unknown
+  world.calls.at({ name: 'after-change' }, () => {
+    hiddenAtRestart = hiddenKeys(world)
+  })
+  expect((await world.change('rollback')).outcome).toBe('done')
+  expect(hiddenAtRestart).toEqual([])
+})
+
+test("a key that can't be shared doesn't hold up a rollback, but is named", async () => {
+  const world = await rotated(ALTERNATING)
+  world.hsms.makeKey(US, 'newer', { owner: INACTIVE })
+  world.calls.at({ name: 'shareKey' }, 'deny', 'always')
+  const { outcome, findings } = await world.change('rollback')
+  expect(outcome).toBe('partial')
+  expect(String(findings[0]?.message)).toEqual(expect.stringContaining('newer'))
+  expect(world.applications.running.get(EU)?.[0]?.user.name).toBe(USER)
+})
+
+test('a rotation away from a locked user goes on, and its step brings the keys back', async () => {
+  const world = new World(ALTERNATING)
+  world.hsms.makeKey(EU, 'customers')
+  world.hsms.lock(USER, EU)
+  const { outcome, working, next } = await world.change('rotate')
+  expect(outcome).toBe('partial')
+  expect(working).toEqual([US])
+  expect(world.runs(EU)).toBe(true)
+  expect(commandsIn(next)).toEqual(['lockstep rotate start payments'])
+  expect((await world.change('rotate')).outcome).toBe('done')
+  expect(hiddenKeys(world)).toEqual([])
+})
+
+test("a resume doesn't forget that an earlier stage couldn't share", async () => {
+  const world = await rotated(ALTERNATING)
+  world.hsms.lock(INACTIVE, US)
+  await world.change('rotate', { pauseBefore: EU })
+  expect((await world.change('resume')).outcome).toBe('partial')
+})
+
+test('if a tool has overwritten the secret, the verified password shares the keys', async () => {
+  const world = await rotated(ALTERNATING)
+  world.hsms.makeKey(EU, 'newer', { owner: INACTIVE })
+  world.overwriteSecret(EU, new Secret('from-a-template'), INACTIVE)
+  expect((await world.change('rotate')).outcome).toBe('done')
+  expect(hiddenKeys(world)).toEqual([])
+})
+
+test("a repair keeps the inactive user's password that a person has set, also on replaced HSMs", async () => {
+  const world = await rotated({ ...ALTERNATING, switches: { addedHsmUsers: 'sibling' } })
+  const byHand = new Secret('chosen-by-hand')
+  world.hsms.setPassword(USER, byHand)
+  const [old] = world.hsms.in(EU)
+  world.hsms.add(B)
+  world.hsms.remove(old?.hsmId ?? '')
+  expect((await world.change('repair')).outcome).toBe('done')
+  expect(world.hsms.accept(USER, byHand)).toBe(true)
+})
+
+test('a key that the former user makes during the bake time is shared too, although an HSM is gone', async () => {
+  const world = new World({ ...ALTERNATING, settings: { bakeTimeMs: 60_000 } })
+  world.time.after(20_000, () => world.hsms.remove(world.hsms.in(US)[1]?.hsmId ?? ''))
+  world.time.after(30_000, () => world.hsms.makeKey(US, 'late'))
+  expect((await world.change('rotate')).outcome).toBe('done')
+  expect(hiddenKeys(world)).toEqual([])
+})
+
+test("a started cluster doesn't get a password that may have leaked, and isn't ready before a rotation", async () => {
+  const world = await rotated({
+    ...ALTERNATING,
+    clusters: [
+      { region: US, hsms: 1 },
+      { region: EU, hsms: 0 },
+    ],
+  })
+  world.hsms.add(B)
+  world.hsms.setPassword(USER, new Secret('chosen-by-hand'))
+  await world.run(checkFamily)
+  expect((await world.change('repair')).outcome).toBe('partial')
+  expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(false)
+  const { regions, next } = await world.run(checkFamily)
+  expect(regions[1]?.state).toBe('not-ready')
+  expect(commandsIn(next)).toEqual(['lockstep rotate start payments'])
+})
+
+/** Returns the labels of the keys that an HSM has, and that its Region's applications can't see. */
+function hiddenKeys(world: World): unknown[] {
+  return world.hsms.all.flatMap((placed) => {
+    const visibleKeys = keysSeenBy(
+      world.published(placed.region).map(({ user }) => user.name),
+      placed,
+    )
+    const hidden = [...placed.hsm.keys.values()].filter((key) => !visibleKeys.includes(key))
+    return hidden.map(({ attributes }) => attributes['label'])
+  })
+}
