@@ -4,13 +4,14 @@ import './check-node.js'
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 
-const built = new URL('../dist/src/cli/main.js', import.meta.url)
-if (!existsSync(built)) {
+const mainModule = new URL('../dist/src/cli/main.js', import.meta.url)
+if (!existsSync(mainModule)) {
   process.stderr.write("lockstep isn't built yet. In its folder, run:\n  npm start\n")
   process.exit(1)
 }
 
-// oclif looks both up as it loads, which fails in a container whose account has no name.
+// oclif looks up the shell and the home folder as it loads, which fails in a container whose
+// account has no name.
 if (process.env.SHELL === undefined) process.env.SHELL = '/bin/sh'
 try {
   if (!process.env.HOME) process.env.HOME = homedir()
@@ -23,4 +24,4 @@ process.once('beforeExit', () => {
   process.stderr.write('lockstep ended early because of a bug. Run "lockstep status".\n')
   process.exitCode = 1
 })
-import(built.href).then(({ main }) => main(process.argv.slice(2)))
+import(mainModule.href).then(({ main }) => main(process.argv.slice(2)))

@@ -1,16 +1,17 @@
-// npm run picture: follows the README on the simulator, and draws its rotation into the given SVG file.
+// npm run picture: follows the README on the simulator, and draws its rotation into the given SVG
+// file.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
 
 const COMMAND = 'lockstep rotate start payments'
 /** The README's commands from `init` to the rotation. */
-const BEFORE = [...readFileSync('README.md', 'utf8').matchAll(/^```sh\n(.*?)^```$/gms)]
+const SETUP_COMMANDS = [...readFileSync('README.md', 'utf8').matchAll(/^```sh\n(.*?)^```$/gms)]
   .map(([, block]) => block)
   .join('')
   .match(new RegExp(`^lockstep init .*?(?=^${COMMAND})`, 'ms'))[0]
 const SETUP = `source scripts/sandbox.sh
-{ ${BEFORE.replace('\n', ' --yes\n')} } &> /dev/null`
+{ ${SETUP_COMMANDS.replace('\n', ' --yes\n')} } &> /dev/null`
 /** The questions of the rotation in their order, each with its answer. */
 const ANSWERS = [
   ['(y/N)', 'y'],
@@ -46,12 +47,13 @@ async function runCommand() {
     name: 'xterm-256color',
     env: { PATH: process.env.PATH, LANG: 'C.UTF-8' },
   })
-  const open = [...ANSWERS]
+  const pendingAnswers = [...ANSWERS]
   let output = ''
   shell.onData((text) => {
     terminal.write(text)
     output += text
-    if (open.length > 0 && output.includes(open[0][0])) shell.write(`${open.shift()[1]}\r`)
+    if (pendingAnswers.length > 0 && output.includes(pendingAnswers[0][0]))
+      shell.write(`${pendingAnswers.shift()[1]}\r`)
   })
   const { exitCode } = await new Promise((resolve) => shell.onExit(resolve))
   if (exitCode !== 0) throw new Error(`${COMMAND} or its setup exited with ${exitCode}:\n${output}`)
@@ -75,7 +77,10 @@ ${lines.map(drawLine).join('\n')}
 `
 }
 
-/** Each word gets its own place, so that columns line up in whatever font the reader has. */
+/**
+ * Returns one line as SVG. Each word gets its own position, so that columns line up in whatever
+ * font the reader has.
+ */
 function drawLine(line, row) {
   const words = [...line.translateToString().matchAll(/\S+/g)].map((match) => {
     const x = (MARGIN_PX + match.index * CELL_PX.width).toFixed(1)
@@ -86,6 +91,7 @@ function drawLine(line, row) {
   return `<text y="${baseline}">${words.join(' ')}</text>`
 }
 
+/** Returns the SVG attributes for a cell's color and weight. */
 function styleOf(cell) {
   return [
     cell.isFgPalette() ? ` fill="${ANSI_COLORS[cell.getFgColor() % ANSI_COLORS.length]}"` : '',

@@ -5,7 +5,10 @@ export function getOrCreate<Key, Value>(map: Map<Key, Value>, key: Key, make: ()
   return value
 }
 
-/** Stands in for `Map.groupBy`, which Node 20 lacks. Groups and items keep their order. */
+/**
+ * Groups items by a key, keeping the order of both groups and items. It stands in for
+ * `Map.groupBy`, which Node 20 lacks.
+ */
 export function groupBy<Key, Item>(
   items: Iterable<Item>,
   keyOf: (item: Item) => Key,
@@ -20,7 +23,7 @@ export function groupBy<Key, Item>(
   return groups
 }
 
-/** Keeps the first item of each key, in their order. */
+/** Returns the first item for each key, in the original order. */
 export function distinctBy<Item>(items: Iterable<Item>, keyOf: (item: Item) => unknown): Item[] {
   return [...groupBy(items, keyOf).values()].map(([first]) => first)
 }

@@ -55,9 +55,12 @@ export const ERROR_CODES = {
 /** A key of `ERROR_CODES`, such as `CLUSTER_NOT_FOUND`, for scripts to test. */
 export type ErrorCode = keyof typeof ERROR_CODES
 
-/** Long enough for AWS's denial of access, which names the responsible policy after two ARNs. */
+/**
+ * The most characters of a `Quotation`. That is enough for AWS's denial of access, which names the
+ * responsible policy after two ARNs.
+ */
 const MAX_QUOTATION_LENGTH = 600
-/** Longer than any of lockstep's own sentences. */
+/** The most characters of a message's line. All of lockstep's own sentences are shorter. */
 const MAX_LINE_LENGTH = 1000
 
 /**
@@ -65,13 +68,16 @@ const MAX_LINE_LENGTH = 1000
  * pose as lockstep's advice.
  */
 export class Quotation {
+  /** The prefix of every quoted line. */
   static readonly BAR = '  | '
+  /** The line, with passwords masked and control characters escaped. */
   readonly text: string
 
   constructor(text: string) {
     this.text = printable(redactAndTruncate(text.trimEnd(), MAX_QUOTATION_LENGTH, 'others'))
   }
 
+  /** Returns the line with its bar. */
   toString(): string {
     return Quotation.BAR + this.text
   }
@@ -81,12 +87,15 @@ export class Quotation {
 export class Listing {
   readonly items: readonly string[]
 
-  /** @param lead the words before the colon */
+  /**
+   * Creates a listing, and sanitizes each item.
+   * @param lead the words before the colon
+   */
   constructor(
     readonly lead: string,
     items: readonly string[],
   ) {
-    this.items = items.map(safeLine)
+    this.items = items.map(sanitizeLine)
   }
 
   /** The line for a screen, which says how many items it leaves out. */
@@ -95,6 +104,7 @@ export class Listing {
     return line === String(this) ? line : `${line}, which --json lists`
   }
 
+  /** Returns the line with all items. */
   toString(): string {
     return `${this.lead}: ${this.items.join(', ')}`
   }
@@ -116,10 +126,13 @@ export class Message {
   readonly headline: string
   readonly details: readonly Detail[]
 
-  /** @param details the lines below the headline. Empty and false ones are left out. */
+  /**
+   * Creates a message, and sanitizes each line.
+   * @param details the lines below the headline. Empty and false ones are left out.
+   */
   constructor(headline: string, ...details: readonly (Detail | false)[]) {
-    this.headline = safeLine(headline)
-    this.details = details.flatMap((detail) => (detail ? safeLine(detail) : []))
+    this.headline = sanitizeLine(headline)
+    this.details = details.flatMap((detail) => (detail ? sanitizeLine(detail) : []))
   }
 
   /** Returns a message unchanged, and makes a string the headline of one. */
@@ -127,7 +140,7 @@ export class Message {
     return typeof text === 'string' ? new Message(text) : text
   }
 
-  /** Reads what `toJSON` has written to a file. All its details become sentences. */
+  /** Parses the result of `toJSON`. Quotations and listings come back as plain strings. */
   static fromJSON(stored: string): Message {
     const [headline = '', ...details] = stored.split('\n')
     return new Message(headline, ...details)
@@ -148,37 +161,39 @@ export class Message {
     return new Message(...this.lines, ...details)
   }
 
+  /** Returns all lines as one string, in which no listing is shortened. */
   toString(): string {
     return this.lines
       .map((line) => (line instanceof Listing ? line : formatDetail(line)))
       .join('\n')
   }
 
+  /** Returns the same string as `toString`. */
   toJSON(): string {
     return this.toString()
   }
 }
 
-/** Masks, shortens and escapes a sentence. */
-function safeLine<Line extends Detail>(line: Line): Line | string {
+/** Masks, truncates and escapes a string. Other details have done that to themselves. */
+function sanitizeLine<Line extends Detail>(line: Line): Line | string {
   if (typeof line !== 'string') return line
   return printable(redactAndTruncate(line, MAX_LINE_LENGTH, 'lockstep'))
 }
 
-/** Makes a step's sentences safe. Its command stays whole, or it couldn't be pasted. */
-function safeStep(step: string | Step): Step {
-  if (typeof step === 'string') return { instruction: safeLine(step) }
+/** Sanitizes a step's instructions. Its command stays whole, or it couldn't be pasted. */
+function sanitizeStep(step: string | Step): Step {
+  if (typeof step === 'string') return { instruction: sanitizeLine(step) }
   const { instruction, alternative } = step
   return {
     ...step,
-    instruction: safeLine(instruction),
-    ...(alternative && { alternative: safeStep(alternative) }),
+    instruction: sanitizeLine(instruction),
+    ...(alternative && { alternative: sanitizeStep(alternative) }),
   }
 }
 
 /**
- * Every error that isn't a bug. Its headline is a fragment without a full stop, and its details are
- * sentences or quotations.
+ * An expected error, which is any error that isn't a bug. Its headline is a fragment without a full
+ * stop, and its details are sentences or quotations.
  */
 export class LockstepError extends Error {
   override readonly name: string = 'LockstepError'
@@ -188,6 +203,7 @@ export class LockstepError extends Error {
   readonly remedy: Step | null
 
   /**
+   * Creates an error, and sanitizes its text and its remedy.
    * @param text a string if the headline is all there is to say
    * @param remedy a string if it has no command
    */
@@ -200,7 +216,7 @@ export class LockstepError extends Error {
     const message = Message.from(text)
     super(String(message), { cause })
     this.text = message
-    this.remedy = remedy === null ? null : safeStep(remedy)
+    this.remedy = remedy === null ? null : sanitizeStep(remedy)
   }
 
   /** Returns a copy of this error, of the same class, whose remedy goes on with this step. */
@@ -208,9 +224,10 @@ export class LockstepError extends Error {
     if (step === null) return this
     const copy = new LockstepError(this.code, this.text, null, this.cause)
     Object.setPrototypeOf(copy, Object.getPrototypeOf(this))
-    return Object.assign(copy, this, { remedy: joinSteps(this.remedy, safeStep(step)) })
+    return Object.assign(copy, this, { remedy: joinSteps(this.remedy, sanitizeStep(step)) })
   }
 
+  /** Returns the error as `--json` prints it, without its cause and its stack. */
   toJSON(): Pick<LockstepError, 'code' | 'message' | 'remedy'> {
     return { code: this.code, message: this.message, remedy: this.remedy }
   }
@@ -250,15 +267,18 @@ export function withoutErrors<T>(results: Iterable<T | LockstepError>): T[] {
 }
 
 /**
- * Works like `Promise.all`, but waits for every promise to settle before it throws, so that nothing
- * is still running when the caller handles the error.
+ * Returns the results of all promises. Unlike `Promise.all`, it waits for every promise to settle
+ * before it throws, so that nothing is still running when the caller handles the error.
  */
 export async function settleAll<T>(work: readonly Promise<T>[]): Promise<T[]> {
   await Promise.allSettled(work)
   return Promise.all(work)
 }
 
-/** @throws {LockstepError} `INTERRUPTED` if the signal has aborted */
+/**
+ * Throws if the signal has aborted.
+ * @throws {LockstepError} `INTERRUPTED`
+ */
 export function throwIfInterrupted(signal: AbortSignal): void {
   if (signal.aborted) throw new LockstepError('INTERRUPTED', 'interrupted by a signal')
 }

@@ -12,6 +12,7 @@ interface GlobalFlag {
   readonly form?: { readonly pattern: RegExp; readonly description: string }
 }
 
+/** The definition of each global flag, by its name. */
 export const GLOBAL_FLAGS = {
   file: {
     summary: 'Read this file instead of lockstep.yaml',
@@ -28,6 +29,7 @@ export const GLOBAL_FLAGS = {
   },
 } as const satisfies Record<string, GlobalFlag>
 
+/** A global flag's name, without the leading hyphens. */
 export type GlobalFlagName = keyof typeof GLOBAL_FLAGS
 
 /** The values that one run has for `GLOBAL_FLAGS`. A flag that wasn't given is undefined. */
@@ -46,14 +48,17 @@ export function mapGlobalFlags<Value>(
 export const NO_GLOBAL_FLAGS: GlobalFlags = mapGlobalFlags(() => undefined)
 
 /**
- * Returns the variable in which a hook gets a flag, such as `LOCKSTEP_ROLE_NAME`. It's also that flag's
- * default.
+ * Returns the environment variable in which a hook gets a flag, such as `LOCKSTEP_ROLE_NAME`. It's
+ * also that flag's default.
  */
 export function envVariableOf(name: GlobalFlagName): string {
   return `LOCKSTEP_${name.toUpperCase().replaceAll('-', '_')}`
 }
 
-/** Returns the variables in which a hook gets these values. A missing value unsets its variable. */
+/**
+ * Returns the environment variables in which a hook gets these values. A missing value unsets its
+ * variable.
+ */
 export function toEnvVariables(values: GlobalFlags): NodeJS.ProcessEnv {
   const pairs = mapGlobalFlags((name) => [envVariableOf(name), values[name]])
   return Object.fromEntries(Object.values(pairs))

@@ -8,6 +8,7 @@ export interface Clock {
   wait(ms: number, signal?: AbortSignal): Promise<void>
 }
 
+/** The host's real clock. */
 export const systemClock: Clock = {
   now: () => Date.now(),
   wait: (ms, signal) => sleep(ms, undefined, { signal }).catch(() => undefined),

@@ -2,23 +2,23 @@ import { setMaxListeners } from 'node:events'
 import type { Io } from './io.js'
 
 /**
- * Holds an interruption back while work runs that must not be left half done, such as starting
+ * Defers an interruption while work runs that must not be left half done, such as starting
  * applications again. At all other times, `signal` follows the signal that it was made from.
  */
 class InterruptGuard {
   #controller = newController()
   /** How many calls of `during` are running. */
-  #holders = 0
+  #activeCalls = 0
 
   constructor(private readonly source: AbortSignal) {
     setMaxListeners(0, source)
-    source.addEventListener('abort', () => this.#passOn())
-    this.#passOn()
+    source.addEventListener('abort', () => this.#forwardAbort())
+    this.#forwardAbort()
   }
 
   /**
-   * Read this anew for each use. A signal can't be reset, so `during` replaces one that has aborted,
-   * and whatever has kept the old signal stays interrupted.
+   * The guarded signal. Read it again for each use. A signal can't be reset, so `during` replaces
+   * one that has aborted, and whatever has kept the old signal stays interrupted.
    */
   get signal(): AbortSignal {
     return this.#controller.signal
@@ -27,28 +27,28 @@ class InterruptGuard {
   /** Runs `work` with a `signal` that doesn't abort until the work has ended. */
   async during<T>(work: () => Promise<T>): Promise<T> {
     if (this.signal.aborted) this.#controller = newController()
-    this.#holders += 1
+    this.#activeCalls += 1
     try {
       return await work()
     } finally {
-      this.#holders -= 1
-      this.#passOn()
+      this.#activeCalls -= 1
+      this.#forwardAbort()
     }
   }
 
-  #passOn(): void {
-    if (this.source.aborted && this.#holders === 0) this.#controller.abort(this.source.reason)
+  #forwardAbort(): void {
+    if (this.source.aborted && this.#activeCalls === 0) this.#controller.abort(this.source.reason)
   }
 }
 
-/** An operator whose `signal` is behind a shield. */
+/** An `Io` whose `signal` doesn't abort while its `interruptGuard` protects some work. */
 export interface GuardedIo extends Io {
   readonly interruptGuard: InterruptGuard
-  /** Whether the run was interrupted, even if the shield is holding that back. */
+  /** Whether the run was interrupted, even if the guard is deferring that. */
   readonly wasInterrupted: boolean
 }
 
-/** Puts a shield before an operator's signal, and passes everything else on. */
+/** Wraps an `Io`, so that its signal goes through a new `InterruptGuard`. */
 export function withInterruptGuard(io: Io): GuardedIo {
   const interruptGuard = new InterruptGuard(io.signal)
   return {

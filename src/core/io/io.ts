@@ -6,8 +6,8 @@ import type { ClusterId, HsmId, RegionName } from '../ids.js'
 import type { Secret } from '../text/secret.js'
 
 /**
- * The person or job that runs lockstep. Code outside the user interface reports progress, asks for
- * secrets and learns of an interruption through this interface.
+ * The connection to the person or job that runs lockstep. Code outside the user interface reports
+ * progress, asks for secrets and learns of an interruption through this interface.
  */
 export interface Io {
   /**
@@ -28,15 +28,19 @@ export interface Io {
    */
   askYesNo?(question: string): Promise<boolean>
   /**
-   * Shows what `before-change` or `after-change` prints, as it arrives. If this method is missing, that
-   * output is dropped.
+   * Shows what `before-change` or `after-change` prints, as it arrives. If this method is missing,
+   * that output is dropped.
    */
   showHookOutput?(text: Uint8Array | string): void
-  /** Waits until the events so far are on the screen, before a hook may write to it. It never waits for a person. */
+  /**
+   * Waits until the events so far are on the screen, before a hook may write to it. It never waits
+   * for a person.
+   */
   flush?(): Promise<void>
   /**
-   * Returns this run's own command with these flags added, and without `--yes` and `--retry`. A flag
-   * whose value is false is removed. If this method is missing, the command counts as `hidden`.
+   * Returns this run's own command with these flags added, and without `--yes` and `--retry`. A
+   * flag whose value is false is removed. If this method is missing, the command counts as
+   * `hidden`.
    */
   rerun?(added?: FlagValues): RerunResult
 }
@@ -51,6 +55,7 @@ export type RerunResult =
 
 /** Options for `Io.askSecret`. */
 export interface AskSecretOptions {
+  /** Whether the answer must be typed a second time, as for a new password. */
   readonly twice?: boolean
   /**
    * Throws a `LockstepError` to reject an answer and ask again. By default, only an empty answer is
@@ -60,8 +65,8 @@ export interface AskSecretOptions {
 }
 
 /**
- * Returns the step that repeats this run with some flags added, or null if the command doesn't accept
- * them. If the command must not be shown, the step names only those flags.
+ * Returns the step that repeats this run with some flags added, or null if the command doesn't
+ * accept them. If the command must not be shown, the step names only those flags.
  * @param purpose the start of the sentence, for example `Go on without hsm-343golkf4hq`
  */
 export function rerunStep(io: Io, purpose: string, added?: FlagValues): Step | null {
@@ -111,7 +116,7 @@ export interface UserOnHsms {
   readonly hsmIds: readonly HsmId[]
 }
 
-/** The utility has answered a command for one key, which is number `position` of `total`. */
+/** The event for the utility's answer to a command for one key, number `position` of `total`. */
 export interface KeyEvent {
   readonly type: 'key'
   readonly command: 'key replicate' | 'key share'
@@ -131,18 +136,21 @@ export interface KeyEvent {
  * passwords, and their times are ISO 8601 in UTC.
  */
 export type RunEvent =
-  /** `stage` counts from 1, and `later` has the Regions of the stages after it. */
+  /** A stage begins. `stage` counts from 1, and `later` has the Regions of the stages after it. */
   | {
       readonly type: 'stage-started'
       readonly stage: number
       readonly regions: readonly RegionName[]
-      /** Those of `regions` that weren't stopped or refusing before, so that any downtime begins here. */
+      /**
+       * Those of `regions` that weren't stopped or refusing before, so that any downtime begins
+       * here.
+       */
       readonly runningBefore: readonly RegionName[]
       readonly later: readonly (readonly RegionName[])[]
     }
   /** The stage has failed with this error. The phases that follow bring the old password back. */
   | { readonly type: 'undo-started'; readonly code: ErrorCode; readonly message: Message }
-  /** Not reported for a stage that fails, unless the stage was undone. */
+  /** A stage has ended. This isn't reported for a stage that fails, unless the stage was undone. */
   | { readonly type: 'stage-ended'; readonly undone: boolean }
   /** The change has ended or paused, and has given up its leases. */
   | { readonly type: 'change-ended' }
@@ -155,9 +163,14 @@ export type RunEvent =
    * failed, and the HSMs turned out to have the password anyway.
    */
   | ({ readonly type: 'verified' | 'accepted' } & UserOnHsms)
-  /** Every login that an HSM answers ends with this event or the next, including an admin's. */
+  /**
+   * A login has succeeded. Every login that an HSM answers, including an admin's, ends with this
+   * event or with `refused`.
+   */
   | ({ readonly type: 'logged-in' } & UserOnHsms)
-  /** `words` is the utility's own message, which needn't be about the password. */
+  /**
+   * A login was refused. `words` is the utility's own message, which needn't be about the password.
+   */
   | ({ readonly type: 'refused'; readonly words: string } & UserOnHsms)
   | { readonly type: 'published'; readonly region: RegionName; readonly secret: string }
   | KeyEvent
@@ -170,8 +183,8 @@ export type RunEvent =
       readonly zone: string
     }
   /**
-   * `what` completes "Waiting for …", and is the same in the matching `wait-ended`. `usualMs` is set
-   * if the wait usually ends long before `until`.
+   * A wait begins. `what` completes "Waiting for …", and is the same in the matching `wait-ended`.
+   * `usualMs` is set if the wait usually ends long before `until`.
    */
   | {
       readonly type: 'wait-started'

@@ -1,12 +1,12 @@
 import { LockstepError } from '../errors/errors.js'
 import type { Io } from './io.js'
 
-/** Thrown if an HSM refuses a password that a person typed, before anything has been changed. */
+/** The error for a typed password that an HSM refuses before anything has been changed. */
 export class MistypedPasswordError extends LockstepError {}
 
 /**
- * Runs `work`, and runs it again if it throws `MistypedPasswordError`. Five failed logins lock a user,
- * so the admin's password and the user's password each get only one more try.
+ * Runs `work`, and runs it again if it throws `MistypedPasswordError`. Five failed logins lock a
+ * user, so the admin's password and the user's password each get only one more try.
  * @param work receives the last typo, or null at first, and must ask for that password again
  */
 export async function withReprompt<T>(

@@ -2,25 +2,25 @@ import { throwIfInterrupted } from '../errors/errors.js'
 import { type Clock, isoTime } from './clock.js'
 import type { Io } from './io.js'
 
-interface Wait {
+interface WaitOptions {
   /** The words that complete "Waiting for …". */
   readonly what: string
   readonly limitMs: number
-  /** Set if the wait usually ends long before its limit. */
+  /** How long the wait usually takes, if that is much less than its limit. */
   readonly usualMs?: number
   readonly pollMs?: number
-  /** Called every `pollMs`. If it returns true, the wait ends early. */
+  /** Tells whether the wait can end early. It's called every `pollMs`. */
   isOver?(): Promise<boolean>
 }
 
 /**
- * Waits for up to `limitMs`, and tells the operator for what and until when.
+ * Waits for up to `limitMs`, and reports what it's waiting for, and until when.
  * @returns true if `isOver` ended the wait, and false if the time ran out
  * @throws {LockstepError} `INTERRUPTED`
  */
 export async function waitFor(
   { clock, io }: { readonly clock: Clock; readonly io: Io },
-  { what, limitMs, usualMs, pollMs = limitMs, isOver }: Wait,
+  { what, limitMs, usualMs, pollMs = limitMs, isOver }: WaitOptions,
 ): Promise<boolean> {
   if (limitMs <= 0) return false
   const end = clock.now() + limitMs

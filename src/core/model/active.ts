@@ -12,11 +12,11 @@ export function requireActive(cluster: Cluster, skip: Skip, remedy?: string): vo
   const { state, hsms } = cluster
   const [hsm] = inactiveHsms(cluster, skip)
   if (hsm !== undefined) {
-    const wait = hsm.state === 'DEGRADED' ? null : (remedy ?? "Wait until it's ACTIVE.")
+    const waitAdvice = hsm.state === 'DEGRADED' ? null : (remedy ?? "Wait until it's ACTIVE.")
     // A cluster's last HSM can't be skipped.
     const canSkip = remedy === undefined && activeHsms(cluster, skip).length > 0
     throw inactiveHsmError(cluster, hsm)
-      .withRemedy(wait)
+      .withRemedy(waitAdvice)
       .withRemedy(canSkip ? `Until then, you can leave it out with --skip ${hsm.hsmId}.` : null)
   }
   const skipsHsm = hsms.some(({ hsmId }) => skip.hsms.includes(hsmId))
@@ -70,5 +70,8 @@ export function describeSingleHsm(cluster: Cluster): Message | null {
   )
 }
 
-/** AWS's clients use no key on a cluster with fewer HSMs, unless they're told to. */
+/**
+ * The number of HSMs that a running cluster should have. By default, AWS's clients use no key on a
+ * cluster that has fewer.
+ */
 export const DESIRED_HSMS = 2

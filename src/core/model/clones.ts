@@ -4,7 +4,8 @@ import { LockstepError, Message } from '../errors/errors.js'
 import { type Cluster, formatCluster } from './cluster.js'
 
 /**
- * Checks that the clusters can be clones of each other. A missing certificate or mode proves nothing.
+ * Checks that the clusters can be clones of each other. It compares their certificates and FIPS
+ * modes, as far as those are known.
  * @throws {LockstepError} `NOT_A_CLONE`
  */
 export function requireClones(clusters: readonly Cluster[]): void {
@@ -14,8 +15,8 @@ export function requireClones(clusters: readonly Cluster[]): void {
 }
 
 function requireSame(clusters: readonly Cluster[], field: keyof Cluster, plural: string): void {
-  const known = clusters.filter((cluster) => cluster[field] !== null)
-  const [first, second] = distinctBy(known, (cluster) => cluster[field])
+  const comparable = clusters.filter((cluster) => cluster[field] !== null)
+  const [first, second] = distinctBy(comparable, (cluster) => cluster[field])
   if (first === undefined || second === undefined) return
   throw new LockstepError(
     'NOT_A_CLONE',

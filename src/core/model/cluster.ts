@@ -14,13 +14,15 @@ import { Skip } from './skip.js'
 /** An HSM as `DescribeClusters` reports it. */
 export interface Hsm {
   readonly hsmId: HsmId
-  /** Differs from the cluster's HSM type during a migration. */
+  /** The HSM's own type, which differs from the cluster's during a migration. */
   readonly hsmType: string | null
   /** The IPv4 address. Both addresses are null until AWS has attached the network interface. */
   readonly eniIp: EniIp | null
   readonly eniIpV6: EniIp | null
   readonly availabilityZone: string | null
-  /** A plain string, because AWS may add states. Only `ACTIVE` HSMs are used. */
+  /**
+   * The HSM's state. It's a plain string, because AWS may add states. Only `ACTIVE` HSMs are used.
+   */
   readonly state: string
   /** AWS's explanation of a state other than `ACTIVE`. Safe to print. */
   readonly stateMessage?: string
@@ -56,7 +58,7 @@ export interface Cluster {
    * begins with a letter.
    */
   readonly nameTag?: string
-  /** Sorted by ID, without the HSMs that AWS has deleted or is deleting. */
+  /** The HSMs, sorted by ID, without those that AWS has deleted or is deleting. */
   readonly hsms: readonly Hsm[]
   /**
    * The HSMs that AWS is deleting. lockstep doesn't use them, but CloudHSM CLI may still find them.
@@ -65,7 +67,7 @@ export interface Cluster {
 }
 
 /**
- * How an operator names a cluster: `cluster-id`, `region/cluster-id` or
+ * A cluster as a flag or a setting names it: `cluster-id`, `region/cluster-id` or
  * `profile:region/cluster-id`.
  */
 export interface ClusterRef {
@@ -74,7 +76,7 @@ export interface ClusterRef {
   readonly profile?: string
 }
 
-/** Writes a cluster as the operator has named it. */
+/** Formats a `ClusterRef` as the text from which it was parsed. */
 export function formatClusterRef({ clusterId, region, profile }: ClusterRef): string {
   if (region === undefined) return clusterId
   const cluster = formatCluster({ clusterId, region })
@@ -92,7 +94,7 @@ export function parseClusterRef(text: string): ClusterRef | null {
   return profile === undefined ? { clusterId, region } : { clusterId, region, profile }
 }
 
-/** Writes `us-east-1/cluster-aaaaaaaaaaa`. */
+/** Formats a cluster as `us-east-1/cluster-aaaaaaaaaaa`. */
 export function formatCluster(cluster: Pick<Cluster, 'clusterId' | 'region'>): string {
   return `${cluster.region}/${cluster.clusterId}`
 }
@@ -135,7 +137,7 @@ export interface HsmEndpoint {
   readonly eniIp: EniIp
   /** The IPv6 address of an HSM that has both kinds. */
   readonly eniIpV6?: EniIp
-  /** Which of the two `chooseAddresses` has chosen for a client config. Without it, `eniIp` applies. */
+  /** The address that `chooseAddresses` has chosen for a client config. The default is `eniIp`. */
   readonly address?: EniIp
 }
 
@@ -162,9 +164,9 @@ export function requireDistinctAddresses(clusters: readonly Cluster[]): void {
   const hsms = clusters.flatMap((cluster) =>
     activeHsms(cluster).map((hsm) => ({ ...hsm, cluster })),
   )
-  for (const [address, sharing] of groupBy(hsms, (hsm) => hsm.eniIp)) {
-    if (sharing.length === 1) continue
-    const names = sharing.map(({ hsmId, cluster }) => `${hsmId} (${cluster.region})`)
+  for (const [address, hsmsAtAddress] of groupBy(hsms, (hsm) => hsm.eniIp)) {
+    if (hsmsAtAddress.length === 1) continue
+    const names = hsmsAtAddress.map(({ hsmId, cluster }) => `${hsmId} (${cluster.region})`)
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
       `${names.join(' and ')} share the address ${address}`,
@@ -177,10 +179,11 @@ export function requireDistinctAddresses(clusters: readonly Cluster[]): void {
 export function otherClustersAt(
   address: string,
   clusterId: ClusterId,
-  all: readonly Cluster[],
+  clusters: readonly Cluster[],
 ): Cluster[] {
-  return all.filter(
-    (other) => other.clusterId !== clusterId && other.hsms.some((hsm) => hasAddress(hsm, address)),
+  return clusters.filter(
+    (cluster) =>
+      cluster.clusterId !== clusterId && cluster.hsms.some((hsm) => hasAddress(hsm, address)),
   )
 }
 

@@ -31,7 +31,7 @@ export interface HsmUser extends HsmUserRef {
   readonly inconsistent: readonly string[]
 }
 
-/** Added to `HsmUser.inconsistent` if an attribute has a value that lockstep doesn't know. */
+/** The entry of `HsmUser.inconsistent` for an attribute whose value lockstep doesn't know. */
 export const UNREADABLE = 'unreadable'
 
 /** Formats a user as `CU:app_crypto`, for JSON, and for a sentence in which its role matters. */
@@ -44,16 +44,17 @@ export function userName(user: string): string {
   return user.slice(user.indexOf(':') + 1)
 }
 
-/** Compares two user names, ignoring case as an HSM does. */
+/** Tells whether two user names are equal, ignoring case as an HSM does. */
 export function sameName(a: string, b: string): boolean {
   return a.length === b.length && a.toLowerCase() === b.toLowerCase()
 }
 
-/** Compares users by type and name, as an HSM does. */
+/** Tells whether two references have the same type and name, as an HSM compares them. */
 export function sameUser(a: HsmUserRef, b: HsmUserRef): boolean {
   return normalizeUserType(a.type) === normalizeUserType(b.type) && sameName(a.name, b.name)
 }
 
+/** Returns a user's row in a listing, comparing as `sameUser` does. */
 export function findUser(users: readonly HsmUser[], ref: HsmUserRef): HsmUser | undefined {
   return users.find((user) => sameUser(user, ref))
 }
@@ -72,7 +73,7 @@ export function summarizeUsers(users: readonly string[]): string {
  * The prefixes allowed in `TYPE:name`: CMU's types, and CloudHSM CLI's role `crypto-user`. The role
  * `admin` is left out, because a misplaced `admin:PASSWORD` would be taken for a user.
  */
-const TYPES: Readonly<Record<string, HsmUserType>> = {
+const TYPES_BY_PREFIX: Readonly<Record<string, HsmUserType>> = {
   CO: 'CO',
   CU: 'CU',
   AU: 'AU',
@@ -95,7 +96,7 @@ export function isUserName(text: string): boolean {
  */
 export function parseUserRef(text: string): HsmUserRef | null {
   const [, prefix = 'CU', name = text] = /^([^:]*):(.*)$/s.exec(text) ?? []
-  const type = Object.hasOwn(TYPES, prefix) ? TYPES[prefix] : undefined
+  const type = Object.hasOwn(TYPES_BY_PREFIX, prefix) ? TYPES_BY_PREFIX[prefix] : undefined
   return type !== undefined && isUserName(name) ? { type, name } : null
 }
 

@@ -31,16 +31,17 @@ type Rule = readonly [RegExp, string]
  * The rules for any password that an HSM can have. CMU accepts 7 to 32 characters.
  * Source: AWS CloudHSM User Guide, `limits`.
  */
-const TYPABLE: readonly Rule[] = [
+const HSM_PASSWORD_RULES: readonly Rule[] = [
   [INVISIBLE, 'has an invisible character'],
   [/^.{0,6}$/u, 'is too short for an HSM'],
   [/^.{33}/u, 'has more than 32 characters'],
 ]
 
-const NEW: readonly Rule[] = [
+/** The stricter rules for a password that lockstep is asked to set. */
+const NEW_PASSWORD_RULES: readonly Rule[] = [
   // This is CloudHSM CLI's minimum.
   [/^.{0,7}$/u, 'has fewer than 8 characters'],
-  ...TYPABLE,
+  ...HSM_PASSWORD_RULES,
   // CMU reads a leading hyphen as an option, and documents no way to quote an argument.
   [/^-/, 'begins with a hyphen'],
   [/ /, 'has a space'],
@@ -50,7 +51,7 @@ const NEW: readonly Rule[] = [
   [/[^!-~]/, "has a character that isn't ASCII"],
 ]
 
-/** 28 random letters and digits have 166 bits of entropy. */
+/** The length of a generated password. 28 random letters and digits have 166 bits of entropy. */
 const GENERATED_LENGTH = 28
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
 
@@ -67,7 +68,7 @@ export function withoutUserName(text: string, { name }: HsmUserRef): string {
  * Tells whether an HSM can have this password. Only such a password is ever typed into a utility.
  */
 export function isValidHsmPassword(password: Secret): boolean {
-  return findFault(TYPABLE, password) === undefined
+  return findViolation(HSM_PASSWORD_RULES, password) === undefined
 }
 
 /**
@@ -76,8 +77,8 @@ export function isValidHsmPassword(password: Secret): boolean {
  * @throws {LockstepError} `PASSWORD_UNUSABLE`
  */
 export function requireValidHsmPassword(password: Secret, label: string): void {
-  const fault = findFault(TYPABLE, password)
-  if (fault) throw new LockstepError('PASSWORD_UNUSABLE', `${label} ${fault}`)
+  const violation = findViolation(HSM_PASSWORD_RULES, password)
+  if (violation) throw new LockstepError('PASSWORD_UNUSABLE', `${label} ${violation}`)
 }
 
 /**
@@ -85,11 +86,14 @@ export function requireValidHsmPassword(password: Secret, label: string): void {
  * @throws {LockstepError} `PASSWORD_UNUSABLE`
  */
 export function requireValidNewPassword(password: Secret, label: string): void {
-  const fault = findFault(NEW, password)
-  if (fault) throw new LockstepError('PASSWORD_UNUSABLE', `${label} ${fault}`)
+  const violation = findViolation(NEW_PASSWORD_RULES, password)
+  if (violation) throw new LockstepError('PASSWORD_UNUSABLE', `${label} ${violation}`)
 }
 
-/** Makes a password with at least one uppercase letter, one lowercase letter and one digit. */
+/**
+ * Generates a random password with at least one uppercase letter, one lowercase letter and one
+ * digit.
+ */
 export function generatePassword(): Secret {
   // If a class of characters is missing, start over. Replacing single characters instead would make
   // some passwords likelier than others.
@@ -103,6 +107,7 @@ export function generatePassword(): Secret {
   }
 }
 
-function findFault(rules: readonly Rule[], password: Secret): string | undefined {
+/** Returns the words of the first rule that a password breaks, if it breaks any. */
+function findViolation(rules: readonly Rule[], password: Secret): string | undefined {
   return rules.find(([pattern]) => pattern.test(password.reveal()))?.[1]
 }

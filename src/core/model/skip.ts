@@ -3,6 +3,7 @@ import { type HsmId, isHsmId, isRegionName, type RegionName } from '../ids.js'
 
 /** What a run leaves alone: the Regions and HSMs of `--skip`, and the Regions that are lost. */
 export class Skip {
+  /** The value for a run that leaves nothing out. */
   static readonly NOTHING = new Skip([], [])
 
   /**
@@ -29,6 +30,7 @@ export class Skip {
   readonly regions: readonly RegionName[]
 
   /**
+   * Creates a `Skip` from its parts.
    * @param named the Regions that the command was told to leave alone
    * @param lost the Regions that the family has failed over from
    */
@@ -40,7 +42,9 @@ export class Skip {
     this.regions = [...new Set([...lost, ...named])]
   }
 
-  /** The Regions and then the HSMs, for the `--skip` of a printed command. Lost Regions need none. */
+  /**
+   * The Regions and then the HSMs, for the `--skip` of a printed command. Lost Regions need none.
+   */
   get names(): string[] {
     return [...this.withoutRegions(this.lost).regions, ...this.hsms]
   }

@@ -20,9 +20,12 @@ const AGE_FILE = /^(age-encryption\.org\/|AGE-SECRET-KEY-)/m
 const DISK_ERRORS = ['EIO', 'ENOSPC', 'EDQUOT']
 
 interface FileWriteOptions {
-  /** If it's given, the file gets this mode and belongs to this account, whatever it replaces. */
+  /**
+   * The file's permissions. If they're given, the file also belongs to this account, whatever it
+   * replaces.
+   */
   readonly mode?: number
-  /** If true, the write fails if the file exists, and `errnoOf` the error is EEXIST. */
+  /** Whether the write fails if the file exists. `errnoOf` then returns EEXIST for the error. */
   readonly exclusive?: boolean
 }
 
@@ -53,8 +56,8 @@ export function decodeText(bytes: Uint8Array): string | null {
 
 /**
  * Writes a file so that readers see either the old content or the new, even after a crash. Refuses
- * to replace a link, a device, or an age file such as a state. By default, a replaced file keeps its
- * mode and, if this account may set them, its owner and group.
+ * to replace a link, a device, or an age file such as a state. By default, a replaced file keeps
+ * its mode and, if this account may set them, its owner and group.
  *
  * The packages write-file-atomic and atomically aren't used, because they follow links, don't flush
  * the folder, and have no exclusive write.
@@ -65,10 +68,10 @@ export async function writeFileAtomically(
   content: string | Uint8Array,
   { mode, exclusive = false }: FileWriteOptions = {},
 ): Promise<void> {
-  const draft = `${path}.${randomUUID()}.tmp`
+  const tempPath = `${path}.${randomUUID()}.tmp`
   try {
     const replaced = exclusive ? null : await requireReplaceable(path)
-    const file = await open(draft, 'wx', mode ?? (replaced ? 0o600 : undefined))
+    const file = await open(tempPath, 'wx', mode ?? (replaced ? 0o600 : undefined))
     try {
       if (replaced && mode === undefined) {
         await file.chown(replaced.uid, replaced.gid).catch(ignoreUnsupported)
@@ -79,12 +82,12 @@ export async function writeFileAtomically(
     } finally {
       await file.close()
     }
-    await (exclusive ? link(draft, path) : rename(draft, path))
+    await (exclusive ? link(tempPath, path) : rename(tempPath, path))
     await syncFolder(dirname(path))
   } catch (error) {
     throw fileError(error, 'write', path)
   } finally {
-    await unlink(draft).catch(() => undefined)
+    await unlink(tempPath).catch(() => undefined)
   }
 }
 
@@ -111,9 +114,9 @@ export function resolvePath(path: string, folder = '.'): string {
  * ID as the owner doesn't count, because `useradd` creates such a private group for each user.
  */
 export function othersMay(access: 'read' | 'write' | 'enter', { mode, uid, gid }: Stats): boolean {
-  const ofGroupAndOthers = { read: 0o44, write: 0o22, enter: 0o11 }[access]
-  const ofStrangers = gid === uid ? 0o07 : 0o77
-  return (mode & ofGroupAndOthers & ofStrangers) !== 0
+  const accessBits = { read: 0o44, write: 0o22, enter: 0o11 }[access]
+  const otherAccountBits = gid === uid ? 0o07 : 0o77
+  return (mode & accessBits & otherAccountBits) !== 0
 }
 
 /**
@@ -158,6 +161,7 @@ export async function requireReplaceable(path: string): Promise<Stats | null> {
   return stats
 }
 
+/** Swallows an error, unless it's one of `DISK_ERRORS`. */
 function ignoreUnsupported(error: unknown): void {
   if (DISK_ERRORS.includes(errnoOf(error) ?? '')) throw error
 }

@@ -1,5 +1,5 @@
-// Names a process so that a later run on the same host can tell whether it's gone. A PID alone isn't
-// enough, since other hosts and containers have the same PIDs, and Linux reuses them.
+// Names a process so that a later run on the same host can tell whether it's gone. A PID alone
+// isn't enough, since other hosts and containers have the same PIDs, and Linux reuses them.
 // Source: proc(5), pid_namespaces(7) and time_namespaces(7).
 
 import { existsSync, readFileSync, readlinkSync } from 'node:fs'
@@ -14,8 +14,8 @@ export function readProcessIdentity(): string | undefined {
 }
 
 /**
- * Tells whether the process with this identity has certainly ended. The answer is false for one of
- * another host or container, for text that is no identity, and in any other doubt.
+ * Tells whether the process with this identity has certainly ended. The answer is false for a
+ * process of another host or container, for a malformed identity, and whenever there is any doubt.
  */
 export function isProcessGone(identity: string): boolean {
   const [, scope, pid, startTime] = /^(\S+) ([1-9]\d{0,6}) (\d+)$/.exec(identity) ?? []
@@ -29,9 +29,13 @@ export function isProcessGone(identity: string): boolean {
   }
 }
 
-/** Names the boot and the namespaces within which a PID and a start time mean the same to everybody. */
+/**
+ * Returns the IDs of this boot and of this process's namespaces. PIDs and start times can be
+ * compared only if these are equal.
+ */
 function readScope(): string {
-  // The /proc of an outer namespace lists several PIDs here, and has other processes under our PIDs.
+  // The /proc of an outer namespace lists several PIDs here, and has other processes under our
+  // PIDs.
   if (!readFileSync('/proc/self/status', 'utf8').includes(`\nNSpid:\t${process.pid}\n`))
     throw new Error("/proc isn't that of this PID namespace")
   const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
@@ -40,7 +44,10 @@ function readScope(): string {
   return `${boot}/${readlinkSync('/proc/self/ns/pid')}/${time}`
 }
 
-/** Asks the kernel, because /proc may hide other users' processes. Signal 0 sends nothing. */
+/**
+ * Tells whether a process has this PID. It asks the kernel with signal 0, which sends nothing,
+ * because /proc may hide other users' processes.
+ */
 function pidExists(pid: number): boolean {
   try {
     return process.kill(pid, 0)

@@ -34,22 +34,25 @@ const KILL_AFTER_MS = 10_000
 const REAL_PIPES = `exec < <(/bin/cat) > >(trap '' INT TERM; /bin/cat <&0 &)`
 
 /**
- * Every Linux that AWS builds its utilities for has Bash here. There is no fallback to `sh`, which
- * may not notice a failure in a pipeline. No utility starts without Bash either, so a host that
- * lacks it is found out before any application is stopped.
+ * The path of Bash. Every Linux that AWS builds its utilities for has it here. There is no fallback
+ * to `sh`, which may not notice a failure in a pipeline. No utility starts without Bash either, so
+ * a host that lacks it is found out before any application is stopped.
  */
 export const BASH = '/bin/bash'
 
-/** These options keep Bash from running the host's startup files and exported functions. */
+/** The options that keep Bash from running the host's startup files and exported functions. */
 const NO_STARTUP_CODE = ['--norc', '-p']
 
 const STOP_AT_ERRORS = '-eo pipefail'
 
-/** A command may turn on `extglob` before it uses those patterns, but `-n` wouldn't run that line. */
+/**
+ * The options with which Bash only checks a command's syntax. They include `extglob`, because a
+ * command may turn that on before it uses such patterns, and `-n` wouldn't run that line.
+ */
 const ONLY_PARSE = '-n -O extglob'
 
 /** A folder with only the script `lockstep`, which runs this package with `LOCKSTEP_NODE`. */
-const OWN_PROGRAM_FOLDER = packagePath('bin/for-hooks')
+const HOOK_BIN_FOLDER = packagePath('bin/for-hooks')
 
 /** Where commands are looked for if lockstep was started without a PATH. */
 const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin'
@@ -71,7 +74,7 @@ export interface ShellOptions {
   onOutput?(text: Uint8Array | string): void
   /** Whether Bash only reads the command, to find syntax errors, and runs nothing. */
   readonly onlyParse?: boolean
-  /** The shell gets SIGTERM when this aborts, and SIGKILL if that doesn't end it. */
+  /** Stops the shell when it aborts: first with SIGTERM, and then with SIGKILL. */
   readonly signal?: AbortSignal
   /** Whether `signal` also ends the programs that the shell is running. */
   readonly endsChildren?: boolean
@@ -82,9 +85,10 @@ export interface ShellOptions {
   readonly hasOwnGroup?: boolean
 }
 
+/** How a shell command has ended, and what it wrote to the captured stream. */
 export interface ShellResult {
   /**
-   * Null after success. Otherwise words that complete "the command …", such as
+   * Why the command failed, or null after success. The words complete "the command …", such as
    * `exited with code 1`. They never quote the output.
    */
   readonly error: string | null
@@ -105,7 +109,7 @@ export async function runShell(command: string, options: ShellOptions): Promise<
   // The child doesn't get lockstep's stderr. A background application that inherited it would keep
   // cron or tee waiting.
   const child = spawnWithoutTerminals(BASH, args, ['pipe', 'pipe'], {
-    env: withOwnProgram({ ...process.env, ...variables }),
+    env: withLockstepOnPath({ ...process.env, ...variables }),
     cwd,
     detached: hasOwnGroup,
   })
@@ -130,11 +134,11 @@ export function hasControllingTerminal(): boolean {
 }
 
 /**
- * Lets a command call this very lockstep as `lockstep`. The inherited PATH may have another
- * version, or neither lockstep nor Node, as under cron.
+ * Returns an environment in which the command `lockstep` runs this installation. The inherited PATH
+ * may have another version, or neither lockstep nor Node, as under cron.
  */
-function withOwnProgram(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const PATH = `${OWN_PROGRAM_FOLDER}:${env['PATH'] || DEFAULT_PATH}`
+function withLockstepOnPath(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const PATH = `${HOOK_BIN_FOLDER}:${env['PATH'] || DEFAULT_PATH}`
   return { ...env, PATH, LOCKSTEP_NODE: process.execPath }
 }
 
@@ -151,6 +155,7 @@ function wrapperScript(mode: string, redirection: string): string {
   return `${ignoreHangup}; ${REAL_PIPES}; ${start}`
 }
 
+/** Waits until the shell has exited or was stopped, and returns `ShellResult.error`. */
 async function waitForExit(child: ChildProcess, options: ShellOptions): Promise<string | null> {
   try {
     await once(child, 'spawn')
@@ -167,26 +172,28 @@ async function waitForExit(child: ChildProcess, options: ShellOptions): Promise<
   }
 }
 
+/** Sends SIGTERM, and then SIGKILL to whatever is left after at most `KILL_AFTER_MS`. */
 async function terminate(child: ChildProcess, options: ShellOptions): Promise<void> {
   const pid = Number(child.pid)
   const children = options.endsChildren ? suspendTree(pid) : []
   function send(signal: NodeJS.Signals): void {
-    for (const one of [options.hasOwnGroup ? -pid : pid, ...children])
-      tryOrNull(() => process.kill(one, signal))
+    for (const target of [options.hasOwnGroup ? -pid : pid, ...children])
+      tryOrNull(() => process.kill(target, signal))
   }
 
   send('SIGTERM')
   send('SIGCONT')
-  // Don't wait for the whole group to be gone, since zombies can stay for good. They have no cmdline.
-  // A program whose parent had already exited isn't among these, so it may get less time.
-  const isRunning = () => [pid, ...children].some((one) => readProc(`${one}/cmdline`) !== '')
+  // Don't wait for the whole group to be gone, since zombies can stay for good. They have no
+  // cmdline. A program whose parent had already exited isn't among these, so it may get less time.
+  const isRunning = () => [pid, ...children].some((target) => readProc(`${target}/cmdline`) !== '')
   const deadline = Date.now() + KILL_AFTER_MS
   while (isRunning() && Date.now() < deadline) await sleep(50)
   send('SIGKILL')
 }
 
 /**
- * Suspends a process and its descendants, so that they start no others, and returns the descendants.
+ * Suspends a process and its descendants, so that they start no others, and returns the
+ * descendants.
  * Source: proc_tid_children(5). It finds none on a kernel that lacks this file.
  */
 function suspendTree(pid: number): number[] {
@@ -198,7 +205,7 @@ function suspendTree(pid: number): number[] {
   return [...children, ...children.flatMap(suspendTree)]
 }
 
-/** Returns an empty text if the process is gone. */
+/** Reads a file below /proc, or returns an empty string if its process is gone. */
 function readProc(path: string): string {
   return tryOrNull(() => readFileSync(`/proc/${path}`, 'utf8')) ?? ''
 }
@@ -231,14 +238,14 @@ function spawnWithoutTerminals(
   streams: readonly ('pipe' | Readable)[],
   options: SpawnOptions,
 ): ChildProcess {
-  const nothing = openSync('/dev/null', 'r')
+  const devNull = openSync('/dev/null', 'r')
   const stdio = Array.from(
     { length: Math.max(2, ...terminalDescriptors) + 1 },
-    (_, fd) => streams[fd] ?? (terminalDescriptors.has(fd) ? nothing : 'ignore'),
+    (_, fd) => streams[fd] ?? (terminalDescriptors.has(fd) ? devNull : 'ignore'),
   )
   try {
     return spawn(program, args, { ...options, stdio })
   } finally {
-    closeSync(nothing)
+    closeSync(devNull)
   }
 }

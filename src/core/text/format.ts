@@ -4,19 +4,19 @@ import prettyMs from 'pretty-ms'
 
 export { quote as shellQuote } from 'shlex'
 
-/** Writes `1 HSM` or `5 HSMs`. */
+/** Formats a count with its noun, as `1 HSM` or `5 HSMs`. */
 export function pluralize(count: number, noun: string): string {
   return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
 }
 
 /**
- * Writes a long list as `a, b, c, d, e and 7 more`. It's only for screens, since JSON is never
+ * Formats a long list as `a, b, c, d, e and 7 more`. It's only for screens, since JSON is never
  * shortened. A message puts a long list into a `Listing` instead.
  */
-export function shortenList(items: readonly string[], between = ', ', shown = 5): string {
-  return items.length <= shown + 1
-    ? items.join(between)
-    : `${items.slice(0, shown).join(between)} and ${items.length - shown} more`
+export function shortenList(items: readonly string[], separator = ', ', limit = 5): string {
+  return items.length <= limit + 1
+    ? items.join(separator)
+    : `${items.slice(0, limit).join(separator)} and ${items.length - limit} more`
 }
 
 /** Formats a duration in its two largest units, spelled as in lockstep.yaml: `45s`, `2m 14s`. */
@@ -26,33 +26,34 @@ export function formatDuration(ms: number): string {
 }
 
 /**
- * Returns up to three names for "Did you mean", nearest first. Case is ignored. A candidate may differ
- * in two characters, or in a third of those typed if that is more.
+ * Returns up to three names for "Did you mean", nearest first. Case is ignored. A candidate may
+ * differ in two characters, or in a third of those typed if that is more.
  */
-export function closestMatches(typed: string, known: readonly string[]): string[] {
+export function closestMatches(typed: string, candidates: readonly string[]): string[] {
   const tolerance = Math.max(2, typed.length / 3)
-  return [...new Set(known)]
-    .map((name) => ({ name, wrong: distance(typed.toLowerCase(), name.toLowerCase()) }))
-    .filter(({ wrong }) => wrong <= tolerance)
-    .sort((a, b) => a.wrong - b.wrong || (a.name < b.name ? -1 : 1))
+  return [...new Set(candidates)]
+    .map((name) => ({ name, edits: distance(typed.toLowerCase(), name.toLowerCase()) }))
+    .filter(({ edits }) => edits <= tolerance)
+    .sort((a, b) => a.edits - b.edits || (a.name < b.name ? -1 : 1))
     .slice(0, 3)
     .map(({ name }) => name)
 }
 
 /**
- * Writes `a, b and c`. The locale is British, because the American one puts a comma before `and`.
+ * Formats a list as `a, b and c`. The locale is British, because the American one puts a comma
+ * before `and`.
  */
 export function formatList(items: readonly string[], word: 'and' | 'or' = 'and'): string {
   const type = word === 'and' ? 'conjunction' : 'disjunction'
   return new Intl.ListFormat('en-GB', { type }).format(items)
 }
 
-/** Begins a phrase with a capital letter. */
+/** Returns a text with its first letter in upper case. */
 export function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1)
 }
 
-/** Writes a time as `2 days ago` or `in 78 days`. `now` is in milliseconds since 1970. */
+/** Formats a time as `2 days ago` or `in 78 days`. `now` is in milliseconds since 1970. */
 export function formatRelative(at: string, now: number): string {
   const ms = now - Date.parse(at)
   if (Math.abs(ms) < 60_000) return 'just now'
@@ -64,21 +65,22 @@ export function formatRelative(at: string, now: number): string {
   return ms > 0 ? `${span} ago` : `in ${span}`
 }
 
+/** Returns the text before the first line feed, or all of it if there is none. */
 export function firstLine(text: string): string {
   return text.split('\n')[0] as string
 }
 
-/** Writes a time as `2026-12-02`. */
+/** Formats a time as `2026-12-02`. */
 export function formatDay(at: string): string {
   return at.slice(0, 10)
 }
 
-/** Writes a time as `2026-12-02 03:15 UTC`. */
+/** Formats a time as `2026-12-02 03:15 UTC`. */
 export function formatMinute(at: string): string {
   return `${formatDay(at)} ${at.slice(11, 16)} UTC`
 }
 
-/** Writes a time as `2026-12-02 03:15:00`. */
+/** Formats a time as `2026-12-02 03:15:00`. */
 export function formatSecond(at: string): string {
   return `${formatDay(at)} ${at.slice(11, 19)}`
 }
@@ -95,7 +97,10 @@ export function nonBlankLines(text: string): string[] {
     .filter((line) => line !== '')
 }
 
-/** Lets a sentence continue another, unless it begins with a name such as "AWS" or "Secrets Manager". */
+/**
+ * Returns a sentence with its first letter in lower case, so that it can continue another. A name
+ * such as "AWS" or "Secrets Manager" keeps its capital.
+ */
 export function uncapitalize(sentence: string): string {
   return sentence.replace(/^(?!Secrets M|Region|Node)[A-Z](?=[a-z']*\b)/, (letter) =>
     letter.toLowerCase(),

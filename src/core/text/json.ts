@@ -15,10 +15,13 @@ export function parseJson(text: string): unknown {
   return isWithinDepth(json, MAX_JSON_DEPTH) ? json : null
 }
 
-/** Returns the `format` of a stored document if it's higher than `known`, and otherwise null. */
-export function findNewerFormat(known: number, json: unknown): number | null {
+/**
+ * Returns the `format` of a stored document if it's higher than `supportedFormat`, and otherwise
+ * null.
+ */
+export function findNewerFormat(supportedFormat: number, json: unknown): number | null {
   const { format } = Object(json) as { format?: unknown }
-  return typeof format === 'number' && format > known ? format : null
+  return typeof format === 'number' && format > supportedFormat ? format : null
 }
 
 function isWithinDepth(json: unknown, depth: number): boolean {

@@ -5,14 +5,17 @@ import { redactAndTruncate } from './redactor.js'
  * characters that only look like a space, with which a text could indent itself.
  */
 const UNPRINTABLE = /(?! )[\p{Cc}\p{Cf}\p{Z}\p{Co}\p{Cs}\u115f\u1160\u2800\u3164\uffa0]/gu
-const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
+const SHORT_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
 /**
  * Replaces line breaks and unprintable characters with escapes such as `\x1b`, so that text from
  * outside lockstep can't control the terminal.
  */
 export function printable(text: string): string {
-  return text.replace(UNPRINTABLE, (character) => SHORT[character] ?? escaped(character))
+  return text.replace(
+    UNPRINTABLE,
+    (character) => SHORT_ESCAPES[character] ?? toHexEscape(character),
+  )
 }
 
 /**
@@ -23,27 +26,35 @@ export function sanitizeUntrusted(text: string, length = 200): string {
   return printable(redactAndTruncate(text, length, 'others').replace(/ +/g, ' ').trim())
 }
 
-/** Stored free text that others may have written. It shows itself only as `sanitizeUntrusted` makes it. */
+/** Stored free text that others may have written. As a string and in JSON, it's sanitized. */
 export class UntrustedText {
-  /** @param raw the text as it's stored, which must not be shown */
+  /**
+   * Wraps a text without changing it.
+   * @param raw the text as it's stored, which must not be shown
+   */
   constructor(readonly raw: string) {}
 
+  /** Returns the text after `sanitizeUntrusted`. */
   toString(): string {
     return sanitizeUntrusted(this.raw)
   }
 
+  /** Returns the sanitized text, too. */
   toJSON(): string {
     return this.toString()
   }
 }
 
-/** Works like `printable`, but keeps the line breaks. It's for whole documents, not for screens. */
+/**
+ * Escapes a text like `printable`, but keeps the line breaks. It's for whole documents, not for
+ * screens.
+ */
 export function printableLines(text: string): string {
   return text.split('\n').map(printable).join('\n')
 }
 
 /**
- * Writes indented JSON with a final newline, safe for a terminal. `JSON.stringify` alone escapes
+ * Returns indented JSON with a final newline, safe for a terminal. `JSON.stringify` alone escapes
  * only the control characters below U+0020.
  */
 export function formatJson(
@@ -53,15 +64,15 @@ export function formatJson(
   const json = `${JSON.stringify(document, replacer, 2)}\n`
   if (!/[^\n -~]/.test(json)) return json
   return json.replace(UNPRINTABLE, (character) =>
-    character < ' ' ? character : jsonEscaped(character),
+    character < ' ' ? character : toJsonEscape(character),
   )
 }
 
-function escaped(character: string): string {
-  return jsonEscaped(character).replace('\\u00', '\\x')
+function toHexEscape(character: string): string {
+  return toJsonEscape(character).replace('\\u00', '\\x')
 }
 
-function jsonEscaped(character: string): string {
+function toJsonEscape(character: string): string {
   return character
     .split('')
     .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)

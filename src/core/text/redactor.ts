@@ -3,10 +3,13 @@ import { getOrCreate } from '../collections.js'
 /** What stands in place of a password. */
 export const MASK = '[secret]'
 
-/** The shortest password that an HSM accepts. */
-const SHORTEST = 7
-/** The longest PIN. A longer secret is a document, whose passwords are remembered one by one. */
-const LONGEST = 64
+/** The length of the shortest password that an HSM accepts. */
+const MIN_LENGTH = 7
+/**
+ * The length of the longest PIN. A longer secret is a document, whose passwords are remembered one
+ * by one.
+ */
+const MAX_LENGTH = 64
 
 /**
  * Matches a password that could also be one of lockstep's own words or names, such as `password` or
@@ -15,16 +18,17 @@ const LONGEST = 64
 const ORDINARY = /^[A-Z]?[a-z\d _./-]+$/
 
 /** Every password that this process has read or generated, in all its encodings. */
-const known = new Set<string>()
-/** The lengths of the `known` texts by their first characters, so that one pass finds them all. */
+const knownPasswords = new Set<string>()
+/** The lengths of `knownPasswords` by their first characters, so that one pass finds them all. */
 const lengthsByStart = new Map<string, Set<number>>()
 
 /** Makes `redactAndTruncate` find this password from now on. Every `Secret` calls this. */
 export function rememberPassword(password: string): void {
-  if (password.length < SHORTEST || password.length > LONGEST || known.has(password)) return
+  if (password.length < MIN_LENGTH || password.length > MAX_LENGTH || knownPasswords.has(password))
+    return
   for (const form of encodingsOf(password)) {
-    known.add(form)
-    getOrCreate(lengthsByStart, form.slice(0, SHORTEST), () => new Set<number>()).add(form.length)
+    knownPasswords.add(form)
+    getOrCreate(lengthsByStart, form.slice(0, MIN_LENGTH), () => new Set<number>()).add(form.length)
   }
 }
 
@@ -32,9 +36,10 @@ export function rememberPassword(password: string): void {
  * Replaces every password that this process knows with `[secret]`, and cuts the text after `length`
  * characters. It does both at once, because a password that has been cut can't be found any more.
  *
- * A mask in the words of others can still let a reader guess an ordinary password, and whoever
- * writes a secret can choose a password that hides a word. Commands and the names on a screen don't
- * pass through here, so an ID, a Region or an ARN that equals a password is shown.
+ * Masking has limits. If a password is an ordinary word, a reader may guess it from where the mask
+ * stands in quoted text. An attacker who can write a secret can hide a word by making it the
+ * password. Commands and the names on a screen don't pass through here, so an ID, a Region or an
+ * ARN that equals a password is shown.
  * @param author who wrote the text. In lockstep's own sentences, `ORDINARY` passwords stay.
  */
 export function redactAndTruncate(
@@ -42,25 +47,25 @@ export function redactAndTruncate(
   length: number,
   author: 'lockstep' | 'others',
 ): string {
-  const shown = text.slice(0, length)
-  const found: Span[] = []
-  for (let from = 0; from < shown.length; from += 1) {
+  const truncated = text.slice(0, length)
+  const spans: Span[] = []
+  for (let from = 0; from < truncated.length; from += 1) {
     let to = from
-    for (const size of lengthsByStart.get(text.slice(from, from + SHORTEST)) ?? []) {
+    for (const size of lengthsByStart.get(text.slice(from, from + MIN_LENGTH)) ?? []) {
       const piece = text.slice(from, from + size)
-      if (known.has(piece) && (author === 'others' || !ORDINARY.test(piece)))
+      if (knownPasswords.has(piece) && (author === 'others' || !ORDINARY.test(piece)))
         to = Math.max(to, from + piece.length)
     }
-    if (to > from) found.push({ from, to })
+    if (to > from) spans.push({ from, to })
   }
-  return withSpansMasked(shown, found) + (text.length > length ? '...' : '')
+  return withSpansMasked(truncated, spans) + (text.length > length ? '...' : '')
 }
 
 /**
- * Any run of this many characters from a secret is redacted too, because a program may truncate its
- * echo of the secret, or wrap it across lines.
+ * The length from which a part of a secret is redacted too, because a program may truncate its echo
+ * of the secret, or wrap it across lines.
  */
-const PIECE = 8
+const PIECE_LENGTH = 8
 
 /**
  * Removes passwords from the output of a program that lockstep has given them to. Unlike
@@ -71,25 +76,27 @@ export class Redactor {
 
   /**
    * Registers a secret to redact.
-   * @param shown output from before the secret was typed. Pieces of the secret that occur there
-   * aren't redacted, because hiding part of a prompt would reveal that the password contains it.
+   * @param earlierOutput what was printed before the secret was typed. Pieces of the secret that
+   *   occur there aren't redacted, because hiding part of a prompt would reveal that the password
+   *   contains it.
    */
-  add(secret: string, shown = ''): void {
+  add(secret: string, earlierOutput = ''): void {
     if (secret !== '') this.#pieces.add(secret)
-    for (let at = 0; at + PIECE <= secret.length; at += 1) {
-      const piece = secret.slice(at, at + PIECE)
-      if (!shown.includes(piece)) this.#pieces.add(piece)
+    for (let at = 0; at + PIECE_LENGTH <= secret.length; at += 1) {
+      const piece = secret.slice(at, at + PIECE_LENGTH)
+      if (!earlierOutput.includes(piece)) this.#pieces.add(piece)
     }
   }
 
+  /** Returns the text with `[secret]` in place of each registered secret, and of its pieces. */
   redact(text: string): string {
-    const found: Span[] = []
+    const spans: Span[] = []
     for (const piece of this.#pieces) {
       for (let at = text.indexOf(piece); at >= 0; at = text.indexOf(piece, at + 1)) {
-        found.push({ from: at, to: at + piece.length })
+        spans.push({ from: at, to: at + piece.length })
       }
     }
-    return withSpansMasked(text, found)
+    return withSpansMasked(text, spans)
   }
 }
 
@@ -107,9 +114,9 @@ export function encodingsOf(password: string): string[] {
   })
   return [
     password,
-    inJson(password),
+    escapeForJson(password),
     // A secret's text is JSON, and the request that carries it is JSON again.
-    inJson(inJson(password)),
+    escapeForJson(escapeForJson(password)),
     percentEncode(password),
     percentEncode(password).replaceAll('%27', "'"),
     ...inBase64,
@@ -122,7 +129,7 @@ export function percentEncode(password: string): string {
   return encodeURIComponent(Buffer.from(password).toString()).replaceAll("'", '%27')
 }
 
-function inJson(text: string): string {
+function escapeForJson(text: string): string {
   return JSON.stringify(text).slice(1, -1)
 }
 

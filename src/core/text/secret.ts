@@ -18,14 +18,17 @@ export class Secret {
     return this.#value
   }
 
+  /** Tells whether both have the same plain text. */
   equals(other: Secret): boolean {
     return this.#value === other.#value
   }
 
+  /** Returns `[secret]`, for templates and concatenation. */
   toString(): string {
     return MASK
   }
 
+  /** Returns `[secret]`, for `JSON.stringify`. */
   toJSON(): string {
     return MASK
   }
