@@ -28,7 +28,7 @@ import { type CancelMessages, DEFAULT_CANCEL_MESSAGES, handleSignals } from './s
 import { TerminalIo } from './terminal/terminal-io.js'
 import { renderError, toErrorReport, usageError } from './views/errors.js'
 
-type Values = Record<string, unknown>
+type ParsedValues = Record<string, unknown>
 
 /** The flags that `BaseCommand` handles itself. A command only has to declare them. */
 interface SharedFlags {
@@ -54,11 +54,13 @@ export abstract class BaseCommand extends Command {
   /** The command as people type it, such as `rotate start`. */
   protected readonly commandName = this.id?.replace(':', ' ') ?? ''
   readonly #abortController = new AbortController()
+  /** Prints progress and asks questions. Its signal aborts at Ctrl-C. */
   protected readonly io = new TerminalIo(this.#abortController.signal, (added) => this.rerun(added))
+  /** Sends this run's notifications. */
   protected readonly outbox = new Outbox(this.io, this.commandName)
   /**
-   * Shared by all families, so that the operator types an MFA code only once, and lockstep waits
-   * only once for a Region that doesn't answer.
+   * The access to AWS. All families share it, so that the operator types an MFA code only once, and
+   * lockstep waits only once for a Region that doesn't answer.
    */
   protected readonly aws = openAws(this.io)
   /**
@@ -72,11 +74,13 @@ export abstract class BaseCommand extends Command {
   protected readonly logs = new RunLogs(this.io, this.commandName)
   /** The Regions and HSMs of all `--skip` flags. Set by `parse`. */
   protected skip = Skip.NOTHING
-  /** Where the command acts, and with which role. */
+  /**
+   * The Regions in which the command acts, with their roles, for the warning about `--role-name`.
+   */
   protected scopes: readonly Pick<AwsScope, 'region' | 'roleArn'>[] = []
   /** What the operator reads after Ctrl-C, once a change has begun. */
   protected readonly cancelMessages: CancelMessages = DEFAULT_CANCEL_MESSAGES
-  /** What is true if the operator cancels before a change has begun. */
+  /** The sentence after "Canceled." if the operator cancels before a change has begun. */
   protected readonly unchangedText: string = 'Nothing has changed.'
   #flags: SharedFlags = {}
   /** The arguments and flags as they were typed. */
@@ -87,9 +91,11 @@ export abstract class BaseCommand extends Command {
    * Parses the command line, applies the shared flags, and starts to handle signals. It also opens
    * or checks the output files, so that an unwritable file is found before anything changes.
    */
-  protected override async parse<F extends Values, B extends Values, A extends Values>(
-    options?: Interfaces.Input<F, B, A>,
-  ): Promise<Interfaces.ParserOutput<F, B, A>> {
+  protected override async parse<
+    F extends ParsedValues,
+    B extends ParsedValues,
+    A extends ParsedValues,
+  >(options?: Interfaces.Input<F, B, A>): Promise<Interfaces.ParserOutput<F, B, A>> {
     // Set in advance, or a wrong flag would also make oclif warn that the command never parsed its
     // flags.
     this.parsed = true
@@ -98,7 +104,7 @@ export abstract class BaseCommand extends Command {
     })
     this.#flags = parsed.flags as SharedFlags
     this.#tokens = parsed.raw
-    this.io.globalFlags = mapGlobalFlags((name) => onlyValue(parsed.flags[name]))
+    this.io.globalFlags = mapGlobalFlags((name) => singleValue(parsed.flags[name]))
     this.skip = Skip.combine(this.#flags.skip)
     this.io.verbose = this.#flags.verbose === true
     this.io.isJob = this.#flags.due === true
@@ -131,35 +137,36 @@ export abstract class BaseCommand extends Command {
   protected async confirm(plan: readonly Block[], question: string | null): Promise<boolean> {
     this.io.endParagraph()
     if (this.#flags['dry-run']) {
-      this.print(...plan, ...this.#warnOfRoleName(), '')
+      this.print(...plan, ...this.#roleNameWarning(), '')
       return false
     }
-    this.io.note(...plan, ...this.#warnOfRoleName(), '')
+    this.io.note(...plan, ...this.#roleNameWarning(), '')
     return question !== null && (this.#flags.yes || this.io.askYesNo(question))
   }
 
-  #warnOfRoleName(): Block[] {
+  /** Returns a warning if `--role-name` has no effect in some Region, which lacks a `role-arn`. */
+  #roleNameWarning(): Block[] {
     const regions = new Set(this.scopes.flatMap(({ region, roleArn }) => (roleArn ? [] : region)))
     if (!this.io.globalFlags['role-name'] || regions.size === 0) return []
     const text = `--role-name has no effect in ${formatList([...regions])}. Without a role-arn, lockstep uses your own credentials.`
     return [problem('warning', text)]
   }
 
-  /** Shows the last screen of a change, and sets the exit code by the worst of its endings. */
+  /** Shows the last screen of a change, and sets the exit code by the worst of its results. */
   protected async showResults(
-    endings: readonly ResultSummary[],
+    results: readonly ResultSummary[],
     screen: readonly Block[],
   ): Promise<void> {
     await this.io.endProgress()
-    const whole = aggregateResults(endings)
-    if (!whole.changed && endings.some(({ outcome }) => outcome === 'declined')) this.cancel()
+    const overall = aggregateResults(results)
+    if (!overall.changed && results.some(({ outcome }) => outcome === 'declined')) this.cancel()
     // A record that couldn't be written has set the exit code already.
-    process.exitCode = exitCodeFor(whole) || process.exitCode
+    process.exitCode = exitCodeFor(overall) || process.exitCode
     if (this.#flags['dry-run'] && !process.exitCode)
       this.io.note('This was a dry run. No HSM has changed.')
     if (screen.length > 0) this.io.endParagraph()
     // If there is nothing but errors, the screen goes where errors go, also with `--json`.
-    if (endings.every(({ error }) => error !== null)) this.io.note(...screen)
+    if (results.every(({ error }) => error !== null)) this.io.note(...screen)
     else this.print(...screen)
   }
 
@@ -180,6 +187,7 @@ export abstract class BaseCommand extends Command {
     this.io.write(process.stdout, formatForStream(process.stdout, lines, this.io.globalFlags))
   }
 
+  /** Prints a document as JSON on stdout. With `--json`, oclif passes it the result of `run`. */
   override logJson(document: object): void {
     process.stdout.write(formatJson(document, commandsAsText(this.io.globalFlags)))
   }
@@ -196,6 +204,7 @@ export abstract class BaseCommand extends Command {
     } else if (!this.jsonEnabled()) this.io.write(process.stdout, printableLines(text))
   }
 
+  /** Prints the error that `run` has thrown, and sets the exit code. oclif calls it. */
   protected override async catch(error: Error): Promise<void> {
     await this.io.endProgress()
     process.exitCode = exitCodeOf(error)
@@ -212,6 +221,7 @@ export abstract class BaseCommand extends Command {
     }
   }
 
+  /** Waits for notifications and output, and closes the logs. oclif calls it after every run. */
   protected override async finally(): Promise<void> {
     // The result is already printed, so a slow receiver delays only the exit.
     await this.outbox.flush()
@@ -230,8 +240,11 @@ export abstract class BaseCommand extends Command {
   }
 }
 
-/** Returns a flag's value. Several values of `--profile` say where to search, and replace nothing. */
-function onlyValue(parsed: unknown): string | undefined {
+/**
+ * Returns a flag's value if it has exactly one. Several values of `--profile` only say where to
+ * search, so none of them replaces a family's profile.
+ */
+function singleValue(parsed: unknown): string | undefined {
   const values = [parsed ?? []].flat()
   return values.length === 1 ? String(values[0]) : undefined
 }

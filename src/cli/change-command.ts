@@ -22,13 +22,13 @@ import { renderPlans } from './views/plan.js'
 import { planHeadline, questionAbout, startAction } from './views/plan-wording.js'
 
 /**
- * The base class of commands that change passwords or copy keys. Such a command shows its plan, asks for
- * confirmation, shows progress, and ends with a verdict.
+ * The base class of commands that change passwords or copy keys. Such a command shows its plan,
+ * asks for confirmation, shows progress, and ends with a verdict.
  */
 export abstract class ChangeCommand extends FamilyCommand {
   #recorder: Recorder | null = null
   /** The families whose notification has been sent. */
-  readonly #notified = new Set<string>()
+  readonly #notifiedFamilies = new Set<string>()
 
   /**
    * Records this run for auditors, also if it fails. Call it first. `finish` then writes the record
@@ -62,7 +62,7 @@ export abstract class ChangeCommand extends FamilyCommand {
     name: string | undefined,
     flags: Partial<ChangeFlags>,
   ): Promise<Families> {
-    const { all, lost, reason, out, 'admin-password': given = [] } = flags
+    const { all, lost, reason, out, 'admin-password': adminPasswords = [] } = flags
     if (all && name) throw new LockstepError('USAGE', "--all can't be used with a family's name")
     const file = await this.readSettings()
     if (this.#recorder && !all && !name && file.names.length > 1)
@@ -74,7 +74,10 @@ export abstract class ChangeCommand extends FamilyCommand {
     const recorded = this.#recorder ? { all, reason, out } : undefined
     const families = await this.openFamilies(
       all ? file.names : [file.family(name).name],
-      (own) => ({ recorded, adminPasswords: all ? ownAdminPasswords(file, own, given) : given }),
+      (familyName) => ({
+        recorded,
+        adminPasswords: all ? adminPasswordsFor(file, familyName, adminPasswords) : adminPasswords,
+      }),
       lost,
     )
     await this.#recorder?.follow(families)
@@ -108,26 +111,30 @@ export abstract class ChangeCommand extends FamilyCommand {
    * @returns the record, if the command keeps one
    */
   protected async finish<Result extends CommandResult>(
-    endings: readonly (Result | FailedResult)[],
+    results: readonly (Result | FailedResult)[],
     view: ResultView<Result>,
   ): Promise<IncidentRecord | undefined> {
     // The record comes first, so that nothing is printed after the next step.
-    const record = await this.#recorder?.finish(endings)
-    await this.showResults(endings, renderResults(endings, view))
-    for (const ending of endings) this.notify(ending, view)
+    const record = await this.#recorder?.finish(results)
+    await this.showResults(results, renderResults(results, view))
+    for (const result of results) this.notify(result, view)
     return record
   }
 
-  /** Sends a family's notification, only once. Call it if that shouldn't wait for the other families. */
+  /**
+   * Sends a family's notification, unless it was sent already. `finish` does that for every family,
+   * so call this only if one shouldn't wait for the others.
+   */
   protected notify<Result extends CommandResult>(
-    ending: Result | FailedResult,
+    result: Result | FailedResult,
     view: ResultView<Result>,
   ): void {
-    if (!this.#notified.has(ending.family))
-      this.outbox.send(resultNotice(ending, view), ending.family)
-    this.#notified.add(ending.family)
+    if (!this.#notifiedFamilies.has(result.family))
+      this.outbox.send(resultNotice(result, view), result.family)
+    this.#notifiedFamilies.add(result.family)
   }
 
+  /** Adds a thrown error to the record, prints it, and notifies the families' receivers. */
   protected override async catch(error: Error): Promise<void> {
     if (error instanceof LockstepError) await this.#recorder?.fail(error)
     await super.catch(error)
@@ -135,6 +142,9 @@ export abstract class ChangeCommand extends FamilyCommand {
     if (!isCanceled) this.outbox.send(failureNotice(error))
   }
 
+  /**
+   * Shows the plans, asks once for all of them, and tells the progress and the record the answer.
+   */
   async #confirmPlans(
     plans: readonly PlanSummary[],
     starts: readonly StartPlan[],
@@ -165,14 +175,16 @@ export abstract class ChangeCommand extends FamilyCommand {
  * other families' clusters. A value for a cluster that no family has is kept, so that it's refused
  * later instead of being ignored.
  */
-function ownAdminPasswords(
+function adminPasswordsFor(
   file: SettingsFile,
   name: string,
-  given: readonly AdminPasswordFlag[],
+  adminPasswords: readonly AdminPasswordFlag[],
 ): AdminPasswordFlag[] {
-  function has(family: string, { clusterId }: AdminPasswordFlag): boolean {
+  function hasCluster(family: string, { clusterId }: AdminPasswordFlag): boolean {
     const members = tryOrNull(() => file.family(family).members) ?? []
     return members.some((member) => member.clusterId === clusterId)
   }
-  return given.filter((flag) => has(name, flag) || !file.names.some((other) => has(other, flag)))
+  return adminPasswords.filter(
+    (flag) => hasCluster(name, flag) || !file.names.some((family) => hasCluster(family, flag)),
+  )
 }

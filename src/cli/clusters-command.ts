@@ -21,6 +21,7 @@ export const clusterFlags = {
   }),
 }
 
+/** The `--region` of the commands that search for clusters. */
 export const searchRegionFlag = regionFlag({
   summary: 'Search only this Region; by default all that are enabled',
   multiple: true,
@@ -46,9 +47,9 @@ export abstract class ClustersCommand extends FamilyCommand {
     { cluster, profile, file }: ClusterFlags,
     options?: OpenOptions,
   ): Promise<FamilyContext | NamedClusters> {
-    const hasFlags = cluster !== undefined || (profile !== undefined && profile.length > 1)
+    const namesClusters = cluster !== undefined || (profile !== undefined && profile.length > 1)
     const namesFamily = name !== undefined || file !== undefined
-    if (hasFlags && namesFamily) {
+    if (namesClusters && namesFamily) {
       const flag = cluster ? '--cluster' : 'a second --profile'
       throw new LockstepError(
         'USAGE',
@@ -56,7 +57,7 @@ export abstract class ClustersCommand extends FamilyCommand {
         `A family's clusters and their accounts are in ${SETTINGS_FILE}.`,
       )
     }
-    if (namesFamily || (hasSettingsFile() && !hasFlags)) return this.openFamily(name, options)
+    if (namesFamily || (hasSettingsFile() && !namesClusters)) return this.openFamily(name, options)
     const { aws, io } = this
     return { aws, io, refs: cluster ?? [], profiles: profile }
   }
@@ -67,8 +68,8 @@ export abstract class ClustersCommand extends FamilyCommand {
     file: string | undefined,
   ): Promise<FamilyContext[]> {
     if (!hasSettingsFile(file)) return []
-    const own = 'settings' in opened ? opened.settings.name : null
-    const names = (await this.readSettings()).names.filter((name) => name !== own)
+    const openedName = 'settings' in opened ? opened.settings.name : null
+    const names = (await this.readSettings()).names.filter((name) => name !== openedName)
     return Promise.all(names.map((name) => this.openFamily(name)))
   }
 }

@@ -23,19 +23,19 @@ export abstract class FamilyCommand extends BaseCommand {
    * @param lost the Regions of `--lost`, which are skipped like those of `--skip`
    */
   protected async openFamilies(
-    named: readonly string[] = [],
+    requestedNames: readonly string[] = [],
     optionsOf = (_name: string): OpenOptions => ({}),
     lost: readonly RegionName[] = [],
   ): Promise<Families> {
-    const all = (await this.readSettings()).names
-    const names = named.length > 0 ? [...new Set(named)] : all
-    const isWholeFile = all.length > 1 && all.every((name) => names.includes(name))
+    const allNames = (await this.readSettings()).names
+    const names = requestedNames.length > 0 ? [...new Set(requestedNames)] : allNames
+    const isWholeFile = allNames.length > 1 && allNames.every((name) => names.includes(name))
     const skip = this.skip.withRegions(lost)
     const families = await Families.open(
       names,
-      (name, shared) => {
+      (name, sharedOptions) => {
         const io = names.length > 1 ? this.io.forFamily(name) : this.io
-        return this.openFamily(name, { ...optionsOf(name), ...shared, isWholeFile }, io)
+        return this.openFamily(name, { ...optionsOf(name), ...sharedOptions, isWholeFile }, io)
       },
       skip,
     )
@@ -58,7 +58,7 @@ export abstract class FamilyCommand extends BaseCommand {
     const globalFlags = mapGlobalFlags(
       (name) => this.io.globalFlags[name] ?? process.env[envVariableOf(name)],
     )
-    const shared = { ...globalFlags, transcript, services: { aws } }
-    return openFamily(settings, io, { ...shared, ...options })
+    const defaults = { ...globalFlags, transcript, services: { aws } }
+    return openFamily(settings, io, { ...defaults, ...options })
   }
 }

@@ -18,12 +18,16 @@ import {
 } from '../family/settings/password-source.js'
 import { MAX_REASON_LENGTH } from '../family/state/document.js'
 
-/** Without `ignoreStdin`, oclif would read a piped password as the family. */
+/**
+ * The optional argument that names one family. Without `ignoreStdin`, oclif would read a piped
+ * password as the family.
+ */
 export const familyArg = Args.string({
   description: 'A family of lockstep.yaml; not needed if it has only one',
   ignoreStdin: true,
 })
 
+/** The argument of the commands that take any number of families. */
 export const familiesArg = Args.string({
   description: 'Families of lockstep.yaml; by default all',
   multiple: true,
@@ -43,24 +47,31 @@ export const settingsFlags = mapGlobalFlags((_, { summary, helpValue, form }) =>
   }),
 )
 
+/** The flag `--verbose`, which also replaces the animated progress with log lines. */
 export const verboseFlag = Flags.boolean({ summary: 'Show more detail', helpGroup: 'GLOBAL' })
 
+/** The flag `--transcript`, whose file `RunLogs` writes. */
 export const transcriptFlag = Flags.string({
   summary: "Append the dialog with AWS's utility to a file, without passwords",
   helpValue: 'FILE',
   helpGroup: 'GLOBAL',
 })
 
+/** The flag `--yes`, which answers the question of `BaseCommand.confirm`. */
 export const yesFlag = Flags.boolean({ char: 'y', summary: "Don't ask for confirmation" })
 
+/** The flag `--dry-run`, with which `BaseCommand.confirm` prints the plan and returns false. */
 export const dryRunFlag = Flags.boolean({ summary: 'Show the plan, and change nothing' })
 
+/** The flag `--retry`, which allows one more login with a password that an HSM has refused. */
 export const retryFlag = Flags.boolean({
   summary: 'Try a password once more, although it was refused',
 })
 
+/** The flag `--out`, for a command whose result is a document. */
 export const outFlag = Flags.string({ summary: 'Write the result to this file', helpValue: 'FILE' })
 
+/** The flag `--reason`, whose text is limited to the length that a state can store. */
 export const reasonFlag = Flags.string({
   summary: 'Record why in the history, e.g. a ticket',
   helpValue: 'TEXT',
@@ -70,6 +81,7 @@ export const reasonFlag = Flags.string({
   },
 })
 
+/** The repeatable flag `--skip`. `BaseCommand.skip` combines its values. */
 export const skipFlag = Flags.custom<Skip>({
   summary: 'Leave this Region or HSM alone',
   helpValue: 'REGION|HSM',
@@ -78,6 +90,7 @@ export const skipFlag = Flags.custom<Skip>({
   parse: async (text) => Skip.parse(text),
 })({ multiple: true })
 
+/** Makes a flag whose value must have the form of a Region's name. */
 export const regionFlag = Flags.custom<RegionName>({
   helpValue: 'REGION',
   multipleNonGreedy: true,
@@ -87,6 +100,7 @@ export const regionFlag = Flags.custom<RegionName>({
   },
 })
 
+/** The flag `--pause-before` of `rotate start` and `rotate resume`. */
 export const pauseBeforeFlag = regionFlag({
   summary: 'Pause before changing this Region, while all applications run',
 })
@@ -108,6 +122,7 @@ export const timeFlag = Flags.custom<number>({
   },
 })
 
+/** Makes a flag that parses its value into a `ClusterRef`. */
 export const clusterFlag = Flags.custom<ClusterRef>({
   helpValue: '[REGION/]CLUSTER',
   multipleNonGreedy: true,
@@ -128,12 +143,14 @@ export const userPasswordFlag = Flags.custom<UserPasswordFlag>({
   },
 })
 
+/** The flag `--current-password`, which can be repeated for each user. */
 export const currentPasswordFlag = userPasswordFlag({
   summary:
     "Give the user's current password: prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
   multiple: true,
 })
 
+/** The flag `--admin-password`, which can be repeated for each cluster. */
 export const adminPasswordFlag = Flags.custom<AdminPasswordFlag>({
   summary:
     "Read the admin's password from prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
@@ -170,11 +187,16 @@ export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof change
   readonly 'pause-before'?: RegionName | undefined
 }
 
+/** The flag `--all`, for commands that otherwise change only one family. */
 export const allFlag = Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' })
 
-/** For commands that take all families anyway. People type it there too, as they do for a change. */
+/**
+ * A hidden `--all` without effect, for commands that take all families by default. People type it
+ * there out of habit.
+ */
 export const ignoredAllFlag = Flags.boolean({ hidden: true })
 
+/** The repeatable flag `--except` of the commands that copy keys. */
 export const exceptFlag = Flags.string({
   summary: "Don't copy the keys with this label or reference",
   helpValue: 'KEY',

@@ -1,10 +1,11 @@
-// The help, which package.json names as oclif's `helpClass`. It's ordered by what people want to do.
+// The help, which package.json names as oclif's `helpClass`. It's ordered by what people want to
+// do.
 
 import { type Command, CommandHelp, Help } from '@oclif/core'
 import { breakCommand } from './render/lines.js'
 
 /** Every command, under the task that it's for. A test notices one that is missing. */
-const TASKS = {
+const COMMANDS_BY_TASK = {
   'GET STARTED': ['clusters list', 'init', 'doctor', 'selftest', 'config generate'],
   ROTATE: [
     'rotate start',
@@ -32,14 +33,15 @@ lockstep dr failover payments --lost us-east-1`
 const LEARN_MORE = `Add --help to a command for its examples and flags.
 Run "lockstep autocomplete" to set up your shell's completion.`
 
-const SECTIONS = ['EXAMPLES', 'DESCRIPTION', 'USAGE', 'ARGUMENTS', 'FLAGS']
+const SECTION_ORDER = ['EXAMPLES', 'DESCRIPTION', 'USAGE', 'ARGUMENTS', 'FLAGS']
 
-class ExamplesFirst extends CommandHelp {
+/** The help of one command, which begins with its examples. */
+class ExamplesFirstHelp extends CommandHelp {
   protected override sections() {
-    return SECTIONS.flatMap((name) => super.sections().filter(({ header }) => header === name))
+    return SECTION_ORDER.flatMap((name) => super.sections().filter(({ header }) => header === name))
   }
 
-  /** oclif would wrap an example like a sentence, so that it couldn't be pasted. */
+  /** Formats the examples so that they can be pasted. oclif would wrap them like sentences. */
   protected override examples(examples: Command.Example[] = []): string {
     const lines = examples.flatMap((example) =>
       breakCommand(this.render(String(example)), this.opts.maxWidth),
@@ -47,27 +49,28 @@ class ExamplesFirst extends CommandHelp {
     return lines.map((line) => line.slice(this.indentSpacing)).join('\n')
   }
 
-  /** oclif would begin with the summary, which stands at the top already. */
+  /** Formats the description without the summary, which oclif would repeat here. */
   protected override description(): string {
     return this.wrap(this.command.description ?? '')
   }
 
-  /** A flag with a letter must come first, since oclif trims the first line's indent. */
+  /** Lists the flags that have a short form first, since oclif trims the first line's indent. */
   protected override flags(flags: Command.Flag.Any[]) {
     return super.flags(flags.toSorted((a, b) => Number(!a.char) - Number(!b.char)))
   }
 }
 
+/** The program's help, whose first page groups the commands by task. */
 export default class HelpByTask extends Help {
-  protected override CommandHelpClass = ExamplesFirst
+  protected override CommandHelpClass = ExamplesFirstHelp
 
   protected override async showRootHelp(): Promise<void> {
     const width = Math.max(
-      ...Object.values(TASKS)
+      ...Object.values(COMMANDS_BY_TASK)
         .flat()
         .map(({ length }) => length),
     )
-    const tasks = Object.entries(TASKS).map(([task, names]) =>
+    const tasks = Object.entries(COMMANDS_BY_TASK).map(([task, names]) =>
       this.section(
         task,
         names.map((name): [string, string | undefined] => [

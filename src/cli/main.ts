@@ -14,7 +14,7 @@ import { renderError, toErrorReport, unknownCommandError } from './views/errors.
  * answers would keep the process alive.
  */
 export async function main(argv: string[]): Promise<never> {
-  surviveLostOutput()
+  handleOutputErrors()
   // Node's default handler prints the error's message and properties, which may contain a password.
   process.on('uncaughtException', (error) => {
     reportError(error, argv)
@@ -23,7 +23,7 @@ export async function main(argv: string[]): Promise<never> {
   const config = await loadConfig()
   const words = argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv
   try {
-    refuseDiagnostics()
+    requireNoDiagnostics()
     await run(words, config)
   } catch (thrown) {
     // Commands report their own errors, so an error from oclif means an unknown command. Its
@@ -43,6 +43,7 @@ export async function main(argv: string[]): Promise<never> {
   return process.exit()
 }
 
+/** Reads the families' names from lockstep.yaml, or returns none if it can't be read. */
 async function readFamilyNames(): Promise<readonly string[]> {
   // Loaded here, so that the help starts without it.
   const { readSettingsFile } = await import('../family/settings/settings-file.js')
@@ -52,6 +53,7 @@ async function readFamilyNames(): Promise<readonly string[]> {
   )
 }
 
+/** Prints an error that no command has handled, and sets the exit code. */
 function reportError(error: unknown, argv: readonly string[]): void {
   process.exitCode = exitCodeOf(error)
   if (argv.includes('--json'))
@@ -61,6 +63,7 @@ function reportError(error: unknown, argv: readonly string[]): void {
   else process.stderr.write(formatForStream(process.stderr, renderError(error), NO_GLOBAL_FLAGS))
 }
 
+/** Loads oclif's configuration, without its logger and without the user's plugins. */
 function loadConfig(): Promise<Config> {
   // Otherwise, with NODE_ENV=test or development, oclif looks for sources and warns.
   settings.enableAutoTranspile = false
@@ -82,7 +85,7 @@ function loadConfig(): Promise<Config> {
  * Handles write errors on stdout and stderr, so that a closed pipe, a closed terminal or a full
  * disk can't end the program in the middle of a change.
  */
-function surviveLostOutput(): void {
+function handleOutputErrors(): void {
   let isResultLost = false
   process.stderr.removeAllListeners('error').on('error', () => {})
   process.stdout.removeAllListeners('error').on('error', (error) => {
@@ -104,11 +107,11 @@ function surviveLostOutput(): void {
  * itself, so lockstep can't remove passwords from it.
  * @throws {LockstepError} `USAGE`
  */
-function refuseDiagnostics(): void {
+function requireNoDiagnostics(): void {
   const { NODE_DEBUG, NODE_OPTIONS } = process.env
   const options = [...process.execArgv, NODE_OPTIONS].join(' ')
-  const dump = /--(heapsnapshot[\w-]*|abort.on.uncaught.exception)/.exec(options)?.[0]
-  const setting = NODE_DEBUG ? 'NODE_DEBUG' : dump
+  const dumpOption = /--(heapsnapshot[\w-]*|abort.on.uncaught.exception)/.exec(options)?.[0]
+  const setting = NODE_DEBUG ? 'NODE_DEBUG' : dumpOption
   if (setting === undefined) return
   throw new LockstepError(
     'USAGE',

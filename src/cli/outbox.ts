@@ -10,8 +10,8 @@ import type { NoticeView } from './views/command-result.js'
  * approvers must sign, the outbox sends that notification by itself.
  */
 export class Outbox {
-  readonly #runs: { family: FamilyContext; excluded: readonly RegionName[] }[] = []
-  readonly #pending: Promise<void>[] = []
+  readonly #families: { family: FamilyContext; excluded: readonly RegionName[] }[] = []
+  readonly #deliveries: Promise<void>[] = []
 
   constructor(
     private readonly io: TerminalIo,
@@ -31,22 +31,22 @@ export class Outbox {
    * @param excluded the Regions of `--lost` and `--skip`, through which no message is sent
    */
   addFamily(family: FamilyContext, excluded: readonly RegionName[]): void {
-    this.#runs.push({ family, excluded })
+    this.#families.push({ family, excluded })
   }
 
   /** Starts to notify the receivers of the named family, or of all registered families. */
   send(notice: NoticeView | null, name?: string): void {
     if (notice === null) return
     const lines = drawLines(notice.lines, this.io.globalFlags)
-    for (const { family, excluded } of this.#runs) {
+    for (const { family, excluded } of this.#families) {
       if (name !== undefined && name !== family.settings.name) continue
       const sender = { command: this.command, excluded, isWatched: this.io.isWatched }
-      this.#pending.push(notify(family, sender, { ...notice, lines }))
+      this.#deliveries.push(notify(family, sender, { ...notice, lines }))
     }
   }
 
   /** Waits until every notification has been delivered, or lockstep has given up on it. */
   async flush(): Promise<void> {
-    await Promise.all(this.#pending)
+    await Promise.all(this.#deliveries)
   }
 }

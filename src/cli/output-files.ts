@@ -19,7 +19,9 @@ const EXTENSIONS = {
   emf: '.emf',
 }
 
-/** The element in which the page of a drill carries its record. No other page has a script. */
+/**
+ * The element in which an incident's page embeds its `IncidentRecord`. No other page has a script.
+ */
 const RECORD_ELEMENT = { start: '<script type="application/json">', end: '</script>' }
 
 /**
@@ -27,9 +29,9 @@ const RECORD_ELEMENT = { start: '<script type="application/json">', end: '</scri
  * @throws {LockstepError} `USAGE` if it's none of these
  */
 export function formatFromExtension(path: string, formats: readonly Format[]): Format {
-  const format = formats.find((one) => EXTENSIONS[one] === extname(path).toLowerCase())
+  const format = formats.find((candidate) => EXTENSIONS[candidate] === extname(path).toLowerCase())
   if (format !== undefined) return format
-  const extensions = formats.map((one) => EXTENSIONS[one])
+  const extensions = formats.map((candidate) => EXTENSIONS[candidate])
   throw new LockstepError(
     'USAGE',
     `the file of --out must end in ${formatList(extensions, 'or')}`,
@@ -52,7 +54,7 @@ export async function requireOutputPath(path: string): Promise<void> {
 }
 
 /**
- * Keeps a report from overwriting the record of a drill.
+ * Checks that a file isn't an incident record, so that no other report overwrites one.
  * @throws {LockstepError} `FILE_UNUSABLE`
  */
 export async function requireNoRecord(path: string): Promise<void> {
@@ -63,8 +65,8 @@ export async function requireNoRecord(path: string): Promise<void> {
 }
 
 /**
- * Returns the JSON of the record in a page or a JSON file, even if it's damaged or of a newer format.
- * Returns null for any other text.
+ * Returns the JSON of the record in a page or a JSON file, even if it's damaged or of a newer
+ * format. Returns null for any other text.
  */
 export function extractRecordJson(text: string): object | null {
   const [, embedded] = text.split(RECORD_ELEMENT.start)

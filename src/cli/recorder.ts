@@ -38,12 +38,16 @@ export interface RecordedCommand {
 
 const FORMATS = ['html', 'json'] as const
 
-/** The entries after which the file is written at once, so that it has them even if the run is killed. */
-const CHANGING_ENTRIES = ['plan-confirmed', 'write', 'published', 'hsm-created']
+/**
+ * The types of timeline entries after which the file is written at once, so that it has them even
+ * if the run is killed.
+ */
+const CHECKPOINT_TYPES = ['plan-confirmed', 'write', 'published', 'hsm-created']
 
 /**
- * Records a failover or failback for auditors, and adds it to the file of `--out`. A command opens a recorder
- * before it does anything else, lets it `follow` the families, and calls `finish` with their results.
+ * Records a failover or failback for auditors, and adds it to the file of `--out`. A command opens
+ * a recorder before it does anything else, lets it `follow` the families, and calls `finish` with
+ * their results.
  *
  * The file isn't locked, so if two commands write it at the same moment, one run can be lost. A run
  * that is killed leaves at most its timeline there, and no results.
@@ -54,11 +58,12 @@ export class Recorder {
   #saving: Promise<void> = Promise.resolve()
   #isSaveDue = false
   #hasEnded = false
-  #families: readonly string[] = []
+  #familyNames: readonly string[] = []
   #callers: Promise<FamilyOutcome<CallerIdentities>[]> = Promise.resolve([])
 
   /**
-   * Checks the file of `--out`, so that a mistake shows before anything changes.
+   * Creates a recorder. It checks and reads the file of `--out`, so that a mistake shows before
+   * anything changes.
    * @throws {LockstepError} `USAGE`, `FILE_UNUSABLE`
    */
   static async open(io: TerminalIo, command: RecordedCommand): Promise<Recorder> {
@@ -72,7 +77,7 @@ export class Recorder {
   private constructor(
     private readonly io: TerminalIo,
     private readonly command: RecordedCommand,
-    private readonly earlier: RunRecord[],
+    private readonly earlierRuns: RunRecord[],
   ) {}
 
   /**
@@ -81,13 +86,13 @@ export class Recorder {
    */
   async follow(families: Families): Promise<void> {
     const { name, flags } = this.command
-    if (flags.out && this.earlier.length > 0) await this.#requireSameOutage(flags.out, families)
-    this.#families = families.names
-    const isLostRemembered = name === 'failover' && !flags.lost
+    if (flags.out && this.earlierRuns.length > 0) await this.#requireSameOutage(flags.out, families)
+    this.#familyNames = families.names
+    const takesLostFromState = name === 'failover' && !flags.lost
     // A private network may have no route to STS, so ask it only if the record will be used.
     if (flags.out || flags.json)
       this.#callers = families.readEach(async (family, skip) =>
-        identifyCaller(family, isLostRemembered ? (await readFamily(family, skip)).skip : skip),
+        identifyCaller(family, takesLostFromState ? (await readFamily(family, skip)).skip : skip),
       )
     this.#followEvents(families.names.length === 1 ? families.names[0] : undefined)
   }
@@ -95,7 +100,7 @@ export class Recorder {
   /** Adds a line to the record's timeline. */
   addToTimeline(entry: Omit<TimelineEntry, 'at'>): void {
     this.#timeline.push({ at: isoTime(Date.now()), ...entry })
-    if (CHANGING_ENTRIES.includes(entry.type)) this.#saveUnfinished()
+    if (CHECKPOINT_TYPES.includes(entry.type)) this.#saveUnfinished()
   }
 
   /**
@@ -121,10 +126,10 @@ export class Recorder {
   /**
    * Returns the record with this run, and writes it to `--out`, even if some families have failed.
    */
-  async finish(endings: readonly CommandResult[]): Promise<IncidentRecord> {
+  async finish(results: readonly CommandResult[]): Promise<IncidentRecord> {
     this.#hasEnded = true
     await this.#saving
-    const record = await this.#recordWith(endings)
+    const record = await this.#buildRecord(results)
     const { out, 'dry-run': isDryRun } = this.command.flags
     if (out === undefined || isDryRun) return record
     const error = await catchExpected(writeRecord(out, record))
@@ -135,37 +140,44 @@ export class Recorder {
     return record
   }
 
-  /** Records that an error has ended the whole command. A mistake in the command line isn't a run. */
+  /** Records that an error has ended the whole command. A usage error isn't recorded. */
   async fail(error: LockstepError): Promise<void> {
-    if (this.#families.length > 0 && error.code !== 'USAGE')
-      await this.finish(this.#families.map((family) => new FailedResult(family, error)))
+    if (this.#familyNames.length > 0 && error.code !== 'USAGE')
+      await this.finish(this.#familyNames.map((family) => new FailedResult(family, error)))
   }
 
   /**
-   * A file holds one outage. Once that has ended, only a run with nothing to do may follow. The
-   * file knows only the commands that named it in `--out`. After a failback without that flag, its
-   * outage stays open, and the next failover is added to it.
+   * Checks that this run belongs in the file, which holds one outage, either simulated or real.
+   * Once that outage has ended, only a run with nothing to do may follow.
+   *
+   * The file knows only the commands that named it in `--out`. After a failback without that flag,
+   * its outage stays open, and the next failover is added to it.
+   * @throws {LockstepError} `FILE_UNUSABLE`
    */
   async #requireSameOutage(out: string, families: Families): Promise<void> {
-    const closed = closedFamilies(this.earlier, families.names)
+    const closedNames = closedFamilies(this.earlierRuns, families.names)
     const conflicts = await families.readEach(async (family, skip) => {
       const simulated = await family.aws.isSimulated(family.settings.members[0])
-      if (simulated !== this.earlier.some((run) => run.simulated))
+      if (simulated !== this.earlierRuns.some((run) => run.simulated))
         return `${out} can't hold both simulated and real runs`
-      if (!closed.includes(family.settings.name)) return null
-      const isNew = this.command.flags.lost || (await readFamily(family, skip)).skip.lost.length > 0
-      return isNew ? `${out} is the record of an outage that has ended` : null
+      if (!closedNames.includes(family.settings.name)) return null
+      const isNewOutage =
+        this.command.flags.lost || (await readFamily(family, skip)).skip.lost.length > 0
+      return isNewOutage ? `${out} is the record of an outage that has ended` : null
     })
-    const conflict = conflicts.map(({ result }) => result).find((one) => typeof one === 'string')
+    const conflict = conflicts
+      .map(({ result }) => result)
+      .find((result) => typeof result === 'string')
     if (conflict === undefined) return
     const command = rerunCommand(this.io)?.withFlags({
-      out: await nextFileName(out, families.names),
+      out: await findNextFileName(out, families.names),
     })
     const instruction = `Use another file for this outage${command ? ':' : '.'}`
     throw new LockstepError('FILE_UNUSABLE', conflict, { instruction, command })
   }
 
-  async #recordWith(endings: readonly CommandResult[]): Promise<IncidentRecord> {
+  /** Returns the record of the file's earlier runs, and of this run with these results. */
+  async #buildRecord(results: readonly CommandResult[]): Promise<IncidentRecord> {
     const { name, flags, skip } = this.command
     const facts = {
       command: name,
@@ -180,24 +192,27 @@ export class Recorder {
     }
     const callers = await this.#callers
     // Read the file again, because another command may have added its run in the meantime.
-    const stored = flags.out ? await readRuns(flags.out).catch(() => this.earlier) : []
+    const storedRuns = flags.out ? await readRuns(flags.out).catch(() => this.earlierRuns) : []
     // Leave out what this run has stored while it was unfinished.
-    const earlier = stored.filter(
+    const earlierRuns = storedRuns.filter(
       ({ outcome, host, startedAt }) =>
         outcome !== 'unfinished' || host !== facts.host || startedAt !== facts.startedAt,
     )
-    return recordRun(earlier, facts, callers, endings, this.io.globalFlags)
+    return recordRun(earlierRuns, facts, callers, results, this.io.globalFlags)
   }
 
-  /** Writes in the background, and only once for all entries that come during a write. */
+  /**
+   * Saves this run as unfinished, in the background. All entries that are added during one write
+   * share the next write.
+   */
   #saveUnfinished(): void {
     const { out } = this.command.flags
     if (out === undefined || this.#isSaveDue || this.#hasEnded) return
     this.#isSaveDue = true
     this.#saving = this.#saving.then(async () => {
       this.#isSaveDue = false
-      const record = await this.#recordWith(
-        this.#families.map((family) => unchangedResult(family, 'paused')),
+      const record = await this.#buildRecord(
+        this.#familyNames.map((family) => unchangedResult(family, 'paused')),
       )
       // If the file can't be written, `finish` says so.
       await catchExpected(writeRecord(out, asUnfinished(record)))
@@ -209,11 +224,11 @@ export class Recorder {
    * @param onlyFamily the family of events that name none, as in a run with a single family
    */
   #followEvents(onlyFamily: string | undefined): void {
-    const progresses = new Map<string | null, Progress>()
+    const progressByFamily = new Map<string | null, Progress>()
     this.io.on('event', (event) => {
       const { type } = event
       const family = event.family ?? onlyFamily ?? null
-      const progress = getOrCreate(progresses, family, () => new Progress())
+      const progress = getOrCreate(progressByFamily, family, () => new Progress())
       progress.apply(event)
       // The login behind each `verified` has an event of its own.
       if (type === 'verified') return
@@ -225,10 +240,10 @@ export class Recorder {
 }
 
 /**
- * Returns a name such as `outage-2.html`, whose file is new or has an open outage. So a failback that
- * is pasted from the runbook is led to the same file as its failover was.
+ * Returns a name such as `outage-2.html`, whose file is new or has an open outage. So a failback
+ * that is pasted from the runbook is led to the same file as its failover was.
  */
-async function nextFileName(path: string, families: readonly string[]): Promise<string> {
+async function findNextFileName(path: string, families: readonly string[]): Promise<string> {
   const extension = extname(path)
   for (let number = 2; ; number++) {
     const name = `${path.slice(0, -extension.length)}-${number}${extension}`

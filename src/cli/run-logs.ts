@@ -16,7 +16,10 @@ interface LogFile {
   close(): void
 }
 
-/** `/dev/null`, or an inherited file descriptor such as the one that a shell passes for `>(jq)`. */
+/**
+ * Matches `/dev/null`, or an inherited file descriptor such as the one that a shell passes for
+ * `>(jq)`.
+ */
 const OWN_DESCRIPTOR = /^\/dev\/(null|fd\/\d+)$/
 
 /** Writes the log files of one run: those of `--events` and `--transcript`. */
@@ -90,6 +93,7 @@ async function openLogFile(path: string, io: Io): Promise<LogFile> {
   }
 }
 
+/** Opens a log file, and returns its descriptor. It refuses links, except `OWN_DESCRIPTOR`. */
 async function openForAppending(path: string): Promise<number> {
   const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW } = constants
   try {

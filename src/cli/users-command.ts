@@ -17,7 +17,7 @@ import { paragraphs } from './render/blocks.js'
 import { errorProblem } from './views/errors.js'
 import { renderSteps } from './views/step.js'
 
-/** Makes `--user`. */
+/** Makes a flag that names an HSM user, such as `--user`. */
 export const userFlag = Flags.custom<HsmUserRef>({
   helpValue: 'NAME',
   parse: async (text) => parseUser(text),
@@ -51,7 +51,7 @@ export const userChangeFlags = {
 }
 
 /** How a command that changes a user shows its plan and its result. */
-interface ChangeViews {
+interface UserChangeViews {
   readonly question: string
   plan(plan: UserPlan): Block[]
   result(result: UserResult): Block[]
@@ -76,8 +76,8 @@ export abstract class UsersCommand extends ClustersCommand {
     { changesUser } = { changesUser: false },
   ): Promise<ClonesContext> {
     const from = await this.openClusters(name, flags, { adminPasswords: flags['admin-password'] })
-    const others = this.openOtherFamilies(from, flags.file)
-    const otherFamilies = await (changesUser ? others : others.catch(() => []))
+    const openingOthers = this.openOtherFamilies(from, flags.file)
+    const otherFamilies = await (changesUser ? openingOthers : openingOthers.catch(() => []))
     const clones = await openClones(from, {
       skip: this.skip,
       transcript: this.logs.transcript,
@@ -88,12 +88,12 @@ export abstract class UsersCommand extends ClustersCommand {
   }
 
   /**
-   * Runs a change, and shows its plan, its result, its error and last its next step. With a family, a
-   * write sends a notification.
+   * Runs a change, and shows its plan, its result, its error and last its next step. With a family,
+   * a write sends a notification.
    */
   protected async changeUser(
     { family, clusters }: ClonesContext,
-    views: ChangeViews,
+    views: UserChangeViews,
     change: (confirm: (plan: UserPlan) => Promise<boolean>) => Promise<UserResult>,
   ): Promise<UserResult> {
     if (family) this.outbox.addFamily(family, this.skip.regions)
@@ -114,7 +114,10 @@ export abstract class UsersCommand extends ClustersCommand {
   }
 }
 
-/** @throws {LockstepError} `USAGE`, without quoting the text, which may be a misplaced password */
+/**
+ * Parses a flag's value as a user, such as `app_crypto` or `CO:admin`.
+ * @throws {LockstepError} `USAGE`, without quoting the text, which may be a misplaced password
+ */
 export function parseUser(text: string): HsmUserRef {
   const user = parseUserRef(text)
   if (user !== null) return user

@@ -7,6 +7,7 @@ import { LockstepError } from '../core/errors/errors.js'
 import { approveRequests } from '../hsm/approvals/approve.js'
 import type { SigningRequest } from '../hsm/approvals/request-files.js'
 
+/** Runs `lockstep approve`, with which an approver signs the requests in a folder. */
 export default class Approve extends BaseCommand {
   static override summary = "Sign requests for a quorum or an admin's MFA."
   static override description =
@@ -25,9 +26,9 @@ export default class Approve extends BaseCommand {
     const { args, flags } = await this.parse(Approve)
     if (!hasTerminal()) throw new LockstepError('USAGE', 'approve needs a terminal to ask you')
     const approver = { name: flags.as, key: flags.key, confirm: this.#confirm.bind(this) }
-    const written = await approveRequests(args.folder, approver, this.io)
-    if (written.length === 0) this.cancel()
-    for (const path of written) this.print(new Headline('ok', `Wrote ${path}`))
+    const signaturePaths = await approveRequests(args.folder, approver, this.io)
+    if (signaturePaths.length === 0) this.cancel()
+    for (const path of signaturePaths) this.print(new Headline('ok', `Wrote ${path}`))
   }
 
   #confirm(request: SigningRequest): Promise<boolean> {

@@ -29,6 +29,7 @@ const EXIT_CODES = {
   unknown: EXIT.nothingChanged,
 }
 
+/** Runs `lockstep check`, and writes the report as a table, JSON, a page or metrics. */
 export default class Check extends FamilyCommand {
   static override summary = 'Check that each Region works, and would work alone.'
   static override description =
@@ -62,17 +63,17 @@ export default class Check extends FamilyCommand {
 
   async run(): Promise<CheckReport> {
     const { args, flags } = await this.parse(Check)
-    const chosen = await this.openFamilies(args.family)
+    const selectedFamilies = await this.openFamilies(args.family)
     // The check's role can change nothing, so the steps don't repeat it.
     this.io.globalFlags = { ...this.io.globalFlags, 'role-name': undefined }
-    const families = await checkFamilies(chosen, {
+    const families = await checkFamilies(selectedFamilies, {
       retry: flags.retry,
       keys: flags.keys,
       adminLogin: flags['admin-login'],
       identifiesCaller: this.format === 'html',
     })
     const report = { checkedAt: new Date().toISOString(), families }
-    const chosenFormat = FORMATS.find((one) => one === this.format)
+    const chosenFormat = FORMATS.find((candidate) => candidate === this.format)
     const format = chosenFormat ?? (this.jsonEnabled() ? 'json' : 'table')
     const table = renderCheck(report, flags.verbose)
     const { globalFlags } = this.io

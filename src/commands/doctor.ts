@@ -11,6 +11,7 @@ import { EXIT } from '../core/errors/errors.js'
 import { type Diagnosis, diagnoseFamilies, diagnoseHost } from '../doctor/diagnose.js'
 import { hasSettingsFile } from '../family/settings/settings-file.js'
 
+/** Runs `lockstep doctor` for the families, or only for this host if there is no lockstep.yaml. */
 export default class Doctor extends FamilyCommand {
   static override summary = "Check this host's utility, routes and AWS access."
   static override description =

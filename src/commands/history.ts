@@ -4,6 +4,7 @@ import { renderHistory } from '../cli/views/history.js'
 import { EXIT } from '../core/errors/errors.js'
 import { type HistoryReport, readHistory } from '../status/history-report.js'
 
+/** Runs `lockstep history` for one family. It exits with 3 if a Region can't be read. */
 export default class ShowHistory extends FamilyCommand {
   static override summary = 'List rotations, rollbacks, failovers and failbacks.'
   static override description =

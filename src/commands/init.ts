@@ -17,6 +17,7 @@ import { addFamily, fillInUsersStep } from '../init/add-family.js'
 import { requireKnownUsers, requireOwnStates } from '../init/check-new-family.js'
 import { prepareSecrets } from '../init/prepare-secrets.js'
 
+/** Runs `lockstep init`, which adds a family to lockstep.yaml, and then prepares its secrets. */
 export default class Init extends FamilyCommand {
   static override summary = 'Write a family to lockstep.yaml, and create its secrets.'
   static override description =
@@ -84,12 +85,12 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
         await requireKnownUsers(family)
       },
     )
-    const written = added && { ...added, clusters: added.clusters.map(formatCluster) }
+    const addedJson = added && { ...added, clusters: added.clusters.map(formatCluster) }
     if (added) this.print(...renderAddedFamily(added), '')
     if (added && users.length === 0) {
       const next = fillInUsersStep(added)
       this.print(...renderSteps(next))
-      return { added: written, next }
+      return { added: addedJson, next }
     }
 
     // A new family has the profiles of the flags in its settings now.
@@ -110,6 +111,6 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
     const hasChanged = added !== null || prepared.created.length + prepared.filled.length > 0
     if (prepared.errors.length > 0)
       process.exitCode = hasChanged ? EXIT.doneWithIssues : EXIT.nothingChanged
-    return { added: written, ...prepared }
+    return { added: addedJson, ...prepared }
   }
 }

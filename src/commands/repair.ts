@@ -5,6 +5,7 @@ import { rehearsalKind, repairKind } from '../rotation/kinds/repair.js'
 import type { ChangeResult } from '../rotation/model/change.js'
 import { runChange } from '../rotation/run-change.js'
 
+/** Runs `lockstep repair`, which with `--restart` is a rehearsal of the hooks. */
 export default class Repair extends ChangeCommand {
   static override summary = 'Set the current password on every HSM again.'
   static override description =

@@ -14,6 +14,7 @@ import { planSelftest } from '../selftest/plan.js'
 import { SelftestRun } from '../selftest/selftest.js'
 import { type SelftestResult, selftestExitCode } from '../selftest/verdict.js'
 
+/** Runs `lockstep selftest`, which tests lockstep's assumptions on the clusters of `--cluster`. */
 export default class Selftest extends BaseCommand {
   static override summary = 'Try lockstep on a disposable cluster.'
   static override description =

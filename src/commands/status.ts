@@ -6,6 +6,7 @@ import { EXIT, exitCodeOf } from '../core/errors/errors.js'
 import type { StatusReport } from '../status/status-report.js'
 import { readStatusReport } from '../status/status-report.js'
 
+/** Runs `lockstep status`. It exits with 3 if a Region's status can't be read. */
 export default class ShowStatus extends FamilyCommand {
   static override summary = 'Show which password each Region has, and what to do next.'
   static override description = 'It shows what lockstep has recorded, without logging in to an HSM.'

@@ -1,8 +1,9 @@
 // A view returns its screen as a list of blocks. lines.ts draws them for a terminal or a log, and
-// html.ts for a page. Both escape every text, so nothing that others wrote can begin a line or color one.
+// html.ts for a page. Both escape every text, so nothing that others wrote can begin a line or
+// color one.
 //
-// Every screen has the same shape: a `Headline` with the verdict, a `Table`, the problems, and last the
-// next step. `paragraphs` puts an empty line between these parts.
+// Every screen has the same shape: a `Headline` with the verdict, a `Table`, the problems, and last
+// the next step. `paragraphs` puts an empty line between these parts.
 
 import type { AnyCommand } from '../../core/errors/command.js'
 import type { Detail } from '../../core/errors/errors.js'
@@ -33,13 +34,16 @@ export class Table {
   readonly head: readonly string[]
   readonly rows: readonly Row[]
 
-  /** @param rows may be shorter than the head */
+  /**
+   * Creates a table from the titles of its columns, and its rows.
+   * @param rows may be shorter than the head
+   */
   constructor(head: readonly string[], rows: readonly Row[]) {
-    const filled = [...head.entries()].filter(([column]) =>
+    const filledColumns = [...head.entries()].filter(([column]) =>
       rows.some((row) => !['', '-'].includes(String(row[column] ?? ''))),
     )
-    this.head = filled.map(([, title]) => title)
-    this.rows = rows.map((row) => filled.map(([column]) => row[column] ?? '-'))
+    this.head = filledColumns.map(([, title]) => title)
+    this.rows = rows.map((row) => filledColumns.map(([column]) => row[column] ?? '-'))
   }
 }
 
@@ -61,7 +65,10 @@ export class Marked {
   ) {}
 }
 
-/** A block after an indent or a sign. If it wraps, it continues below `rest`. */
+/**
+ * A block with a hanging indent. Its first line begins with `lead`, such as a mark or spaces, and
+ * its other lines are indented by the same width.
+ */
 export class Hanging {
   constructor(
     readonly lead: Text,
@@ -85,7 +92,9 @@ export function warnings(...messages: (string | Message | false | null)[]): Mark
   return messages.flatMap((message) => (message ? problem('warning', message) : []))
 }
 
-/** Puts an empty line between the parts of a screen, and leaves out those that are false or empty. */
+/**
+ * Puts an empty line between the parts of a screen, and leaves out those that are false or empty.
+ */
 export function paragraphs(...parts: (Block | readonly Block[] | false)[]): Block[] {
   return parts
     .map((part) => [part || []].flat().filter(hasContent))

@@ -13,8 +13,8 @@ import { STYLE } from './html-style.js'
 import type { Text, Tone } from './style.js'
 import { MARKS, Styled, spansOf } from './style.js'
 
-/** A cell up to this length, such as a Region or a time, isn't wrapped. */
-const SHORT_CELL = 20
+/** The length up to which a cell, such as a Region or a time, isn't wrapped. */
+const SHORT_CELL_LENGTH = 20
 
 /** Text that is already HTML, and that `markup` therefore doesn't escape. */
 export class Markup {
@@ -71,18 +71,21 @@ ${content}
  * safe in text and in quoted attributes.
  */
 export function markup(parts: TemplateStringsArray, ...values: readonly Content[]): Markup {
-  return new Markup(String.raw({ raw: parts }, ...values.map(escaped)))
+  return new Markup(String.raw({ raw: parts }, ...values.map(escapeHtml)))
 }
 
 /**
  * Escapes content for HTML. `Mustache.escape` isn't used, because it also encodes `/` and `=`, and
  * a text search of the file would then miss an ARN.
  */
-function escaped(content: Content): string {
+function escapeHtml(content: Content): string {
   if (content === false) return ''
   if (content instanceof Markup) return content.text
-  if (typeof content === 'object') return content.map(escaped).join('')
-  return printable(String(content)).replace(/[&<>"']/g, (found) => `&#${found.charCodeAt(0)};`)
+  if (typeof content === 'object') return content.map(escapeHtml).join('')
+  return printable(String(content)).replace(
+    /[&<>"']/g,
+    (character) => `&#${character.charCodeAt(0)};`,
+  )
 }
 
 /** Makes a section with a heading. A section without content is left out. */
@@ -122,7 +125,9 @@ function drawBlock(block: Block | Markup, globalFlags: GlobalFlags): Content {
   return block !== '' && markup`<p>${inline(block instanceof Styled ? block : String(block))}</p>\n`
 }
 
-/** Draws a text within a line. A piece that has a tone gets its icon, since paper may have no color. */
+/**
+ * Draws a text within a line. A piece that has a tone gets its icon, since paper may have no color.
+ */
 export function inline(text: Text): Content {
   return spansOf(text).map(({ text, style }) => {
     if (style === undefined) return text
@@ -132,12 +137,12 @@ export function inline(text: Text): Content {
 
 /** Draws commands, which wrap only at spaces. */
 export function codeBlock(text: string): Markup {
-  const lines = text.split('\n').map((line) => markup`${line.split(/( )/).map(unbroken)}`.text)
+  const lines = text.split('\n').map((line) => markup`${line.split(/( )/).map(noWrap)}`.text)
   return markup`<pre><code>${new Markup(lines.join('\n'))}</code></pre>\n`
 }
 
 /** Keeps a browser from breaking a word at a hyphen, which no CSS property can forbid. */
-function unbroken(word: string): Content {
+function noWrap(word: string): Content {
   return word.includes('-') ? markup`<span class="word">${word}</span>` : word
 }
 
@@ -146,7 +151,7 @@ function drawTable({ head, rows }: Table): Markup {
   const body = rows.map((row) => {
     const cells = row.map(
       (cell) =>
-        markup`<td${String(cell).length <= SHORT_CELL && markup` class="short"`}>${inline(cell)}</td>`,
+        markup`<td${String(cell).length <= SHORT_CELL_LENGTH && markup` class="short"`}>${inline(cell)}</td>`,
     )
     return markup`<tr>${cells}</tr>\n`
   })

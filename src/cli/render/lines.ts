@@ -51,6 +51,7 @@ export function drawLines(
   return blocks.flatMap((block) => draw(block, canvas))
 }
 
+/** Returns the lines of one block. */
 function draw(block: Block, canvas: Canvas): string[] {
   const { width } = canvas
   if (isCommand(block))
@@ -61,22 +62,23 @@ function draw(block: Block, canvas: Canvas): string[] {
   if (block instanceof Quotation)
     return wrap(block.text, width - Quotation.BAR.length).map((line) => Quotation.BAR + line)
   if (block instanceof Headline) {
-    // A wrapped headline isn't indented, since what others wrote in it could then look like a command.
+    // A wrapped headline isn't indented, since what others wrote in it could then look like a
+    // command.
     const text = paint('heading', block.text)
     return draw(block.tone ? joinText([markOf(block.tone), text]) : text, canvas)
   }
   if (block instanceof Marked) {
     const line = new Hanging(joinText([markOf(block.tone), '']), block.text)
-    const details = block.details.flatMap((one) =>
-      one instanceof Quotation ? one : indented([one]),
+    const details = block.details.flatMap((part) =>
+      part instanceof Quotation ? part : indented([part]),
     )
-    return [line, ...details].flatMap((one) => draw(one, canvas))
+    return [line, ...details].flatMap((part) => draw(part, canvas))
   }
   if (block instanceof Hanging) {
     const lead = drawText(block.lead, canvas)
     const indent = ' '.repeat(stringWidth(lead))
     const lines = draw(block.rest, { ...canvas, width: width - indent.length })
-    return lines.map((line, at) => (at === 0 ? lead : indent) + line)
+    return lines.map((line, index) => (index === 0 ? lead : indent) + line)
   }
   if (block instanceof Table) {
     // A title such as "us-east-1" is a name, which keeps its case.
@@ -100,6 +102,7 @@ function drawRows(rows: readonly Row[], canvas: Canvas): string[] {
   )
 }
 
+/** Escapes and colors a text, without wrapping it. */
 function drawText(text: Text, { inColor, isRelative }: Canvas): string {
   const pieces = spansOf(text).map(({ text, style, at }) => {
     const escaped = at && isRelative ? formatRelative(at, Date.now()) : printable(text)
@@ -109,8 +112,9 @@ function drawText(text: Text, { inColor, isRelative }: Canvas): string {
 }
 
 /**
- * Indents a command. One that is too long is broken before a flag with "\", so that it can still be
- * pasted. AWS's utilities have no such continuation, so what is typed into them stays in one line.
+ * Returns a command as indented lines. One that is too long is broken before a flag with "\", so
+ * that it can still be pasted. AWS's utilities have no such continuation, so what is typed into
+ * them stays in one line.
  */
 export function breakCommand(command: string, width: number): string[] {
   if (command.length + 2 <= width || !/^(lockstep|aws) /.test(command)) return [`  ${command}`]

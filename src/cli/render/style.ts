@@ -36,7 +36,7 @@ const ASCII_MARKS = { ...MARKS, ok: 'ok', failed: 'FAILED' }
 interface Span {
   readonly text: string
   readonly style?: keyof typeof STYLES
-  /** The time that the text stands for, if it's one. UTC, ISO 8601. */
+  /** The time that the text shows, if it shows one. UTC, ISO 8601. */
   readonly at?: string
 }
 
@@ -47,6 +47,7 @@ interface Span {
 export class Styled {
   constructor(readonly spans: readonly Span[]) {}
 
+  /** Returns the text without its styles, and without escaping it. */
   toString(): string {
     return this.spans.map(({ text }) => text).join('')
   }
@@ -73,16 +74,16 @@ export function timeText(at: string): Styled {
   return new Styled([{ text: formatMinute(at), at }])
 }
 
-/** Sorts the worst news first. */
-export function sortByTone<One extends { readonly tone: Tone }>(all: readonly One[]): One[] {
-  return ['failed', 'unknown', 'warning', 'ok'].flatMap((worst) =>
-    all.filter(({ tone }) => tone === worst),
+/** Returns the items sorted by tone, worst first. Items of one tone keep their order. */
+export function sortByTone<Item extends { readonly tone: Tone }>(items: readonly Item[]): Item[] {
+  return ['failed', 'unknown', 'warning', 'ok'].flatMap((wantedTone) =>
+    items.filter(({ tone }) => tone === wantedTone),
   )
 }
 
-/** Works like `Array.join`, but keeps the colors. */
-export function joinText(texts: readonly Text[], between = ' '): Styled {
-  return new Styled(texts.flatMap((text) => [{ text: between }, ...spansOf(text)]).slice(1))
+/** Joins texts like `Array.join`, but keeps their colors. */
+export function joinText(texts: readonly Text[], separator = ' '): Styled {
+  return new Styled(texts.flatMap((text) => [{ text: separator }, ...spansOf(text)]).slice(1))
 }
 
 /** Returns the pieces of a text. A string is one piece without a style. */

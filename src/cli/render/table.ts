@@ -5,7 +5,7 @@ import { wrapAnsi } from 'fast-wrap-ansi'
 
 const GAP = '  '
 
-/** A column isn't wrapped to less than this, which keeps a short phrase or a date in one piece. */
+/** The least width to which a column is wrapped. It keeps a short phrase or a date in one piece. */
 const MIN_COLUMN_WIDTH = 12
 
 /**
@@ -24,25 +24,26 @@ export function wrap(text: string, width: number): string[] {
 /** Returns the lines of each row. */
 function layOut(rows: readonly (readonly string[])[], width: number): string[][] {
   const widths = fitColumns(rows, width)
-  const rest = rows.map((row) => row.slice(widths.length))
-  const below = rest[0]?.length ? layOut(rest, width - GAP.length) : []
-  return rows.map((row, at) => [
+  const overflowCells = rows.map((row) => row.slice(widths.length))
+  const overflowLines = overflowCells[0]?.length ? layOut(overflowCells, width - GAP.length) : []
+  return rows.map((row, index) => [
     ...drawRow(row, widths),
-    ...(below[at] ?? []).map((line) => GAP + line),
+    ...(overflowLines[index] ?? []).map((line) => GAP + line),
   ])
 }
 
 /** Returns the width of each column that fits on a row's first line. */
 function fitColumns(rows: readonly (readonly string[])[], width: number): number[] {
-  const columns = (rows[0] ?? []).map((_, at) => {
-    const cells = rows.map((row) => row[at] ?? '')
+  const columns = (rows[0] ?? []).map((_, index) => {
+    const cells = rows.map((row) => row[index] ?? '')
     const words = cells.flatMap((cell) => cell.split(' '))
     return { whole: widestOf(cells), word: widestOf(words) }
   })
   const widthsAt = (limit: number) =>
     columns.map(({ whole, word }) => Math.min(whole, Math.max(word, limit)))
   const fits = (limit: number) =>
-    widthsAt(limit).reduce((sum, one) => sum + GAP.length + one, -GAP.length) <= width
+    widthsAt(limit).reduce((sum, columnWidth) => sum + GAP.length + columnWidth, -GAP.length) <=
+    width
 
   while (columns.length > 1 && !fits(MIN_COLUMN_WIDTH)) columns.pop()
   let limit = width
@@ -55,11 +56,11 @@ function widestOf(texts: readonly string[]): number {
 }
 
 function drawRow(row: readonly string[], widths: readonly number[]): string[] {
-  const cells = widths.map((width, at) => ({ width, lines: wrap(row[at] ?? '', width) }))
+  const cells = widths.map((width, index) => ({ width, lines: wrap(row[index] ?? '', width) }))
   const height = Math.max(...cells.map(({ lines }) => lines.length))
-  return Array.from({ length: height }, (_, at) =>
+  return Array.from({ length: height }, (_, index) =>
     cells
-      .map(({ width, lines }) => pad(lines[at] ?? '', width))
+      .map(({ width, lines }) => pad(lines[index] ?? '', width))
       .join(GAP)
       .trimEnd(),
   ).filter((line) => line !== '')

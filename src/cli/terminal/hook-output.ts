@@ -10,17 +10,24 @@ export class HookOutput {
   readonly #decoder = new StringDecoder()
   #hasColors = false
 
-  /** @param lead what stands before each line, including the bar */
+  /**
+   * Creates the formatter for one family.
+   * @param lead what stands before each line, including the bar
+   */
   constructor(private readonly lead: string) {}
 
-  /** @param isLineOpen whether the cursor stands after an unfinished line of this hook */
+  /**
+   * Returns a chunk of output with the prefix before each line. Once a hook has printed an escape
+   * sequence, each line also ends with a reset of the colors.
+   * @param isLineOpen whether the cursor stands after an unfinished line of this hook
+   */
   format(chunk: Uint8Array | string, isLineOpen: boolean): string {
     const text = this.#decoder.write(Buffer.from(chunk))
     this.#hasColors ||= text.includes('\x1b')
     const reset = this.#hasColors ? RESET_COLORS : ''
-    return text.replace(/([^\r\n]*)(\r?\n|\r|$)/g, (whole, line, end, at) => {
-      if (whole === '') return ''
-      const lead = at === 0 && isLineOpen ? '' : this.lead
+    return text.replace(/([^\r\n]*)(\r?\n|\r|$)/g, (match, line, end, offset) => {
+      if (match === '') return ''
+      const lead = offset === 0 && isLineOpen ? '' : this.lead
       return lead + line + (end && reset) + end
     })
   }

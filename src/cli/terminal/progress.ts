@@ -1,5 +1,5 @@
-// Turns the events of one family's run into text. What has ended is printed for good, in the order in
-// which it happened. Only what runs or waits is animated, by task-list.ts.
+// Turns the events of one family's run into text. What has ended is printed permanently, in the
+// order in which it happened. Only what runs or waits is animated, by task-list.ts.
 
 import { groupBy } from '../../core/collections.js'
 import { Quotation } from '../../core/errors/errors.js'
@@ -15,7 +15,7 @@ import type { Tone, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
 
 /** The title of each phase, in the order in which they run. */
-const TITLES: Record<Phase, string> = {
+const PHASE_TITLES: Record<Phase, string> = {
   prepare: 'Check the current passwords',
   'before-change': 'Stop applications',
   set: 'Set the password',
@@ -44,12 +44,13 @@ type StageEvent = Extract<RunEvent, { type: 'stage-started' }>
 export interface LiveTasks {
   /** Each task that is running: its title, and then its details. */
   readonly running: readonly (readonly string[])[]
+  /** The titles of the tasks that haven't begun. */
   readonly waiting: readonly string[]
-  /** Set if those tasks are the phases of a stage: the titles of the stages after it. */
+  /** The titles of the later stages. It's only set if the tasks above are the phases of a stage. */
   readonly laterStages?: readonly string[] | undefined
 }
 
-/** Follows one family's run. It prints nothing itself. */
+/** Tracks the events of one family's run, and returns the lines for them. It prints nothing. */
 export class Progress {
   /** Whether the run may have changed something. */
   hasBegun = false
@@ -62,9 +63,11 @@ export class Progress {
   /** The phase that is running or has run last, which `#isInPhase` tells apart. */
   #scope: PhaseScope = { phase: 'prepare' }
   #isInPhase = false
-  /** That phase's last event for each user on each HSM or cluster, with the utility's last command. */
+  /**
+   * That phase's last event for each user on each HSM or cluster, with the utility's last command.
+   */
   readonly #targets = new Map<string, HsmEvent & { command?: string }>()
-  readonly #published = new Set<string>()
+  readonly #publishedSecrets = new Set<string>()
   /** When this stage's hooks began to stop a Region, and had started it again, by `Date.now()`. */
   readonly #downtimes = new Map<string, { from: number; to?: number }>()
   /** Each running wait with its start, keyed by what is waited for. */
@@ -72,10 +75,13 @@ export class Progress {
   /** The last event of each cluster whose keys are being copied or shared. */
   readonly #keys = new Map<string, KeyEvent>()
 
-  /** @param prefix such as `payments: ` for one of several families, which prints fewer lines */
+  /**
+   * Creates the progress of a run that hasn't begun.
+   * @param prefix such as `payments: ` for one of several families, which prints fewer lines
+   */
   constructor(readonly prefix = '') {}
 
-  /** Nothing may be animated while a hook runs, or that would erase its prompt for a password. */
+  /** Whether a hook is running. An animation would then erase the hook's prompt for a password. */
   get isInHook(): boolean {
     return this.#isInPhase && this.#scope.region !== undefined
   }
@@ -114,7 +120,7 @@ export class Progress {
         break
       }
       case 'published':
-        this.#published.add(event.secret)
+        this.#publishedSecrets.add(event.secret)
         break
       case 'wait-started':
         this.#waits.set(event.what, { ...event, since: Date.now() })
@@ -138,10 +144,10 @@ export class Progress {
     this.#keys.clear()
   }
 
-  /** Returns what a terminal prints for good about an event, above the animated list. */
+  /** Returns what a terminal prints permanently about an event, above the animated list. */
   permanentLines(event: RunEvent): Block[] {
     if (event.type === 'stage-started')
-      return this.prefix ? [] : [this.#begun(stageTitles(event)[0] ?? '')]
+      return this.prefix ? [] : [this.#startLine(stageTitles(event)[0] ?? '')]
     const lines = this.#linesWithinStage(event)
     return this.#stage && !this.prefix ? indented(lines) : lines
   }
@@ -155,11 +161,11 @@ export class Progress {
         return `Undoing this stage${event.code === 'INTERRUPTED' ? '' : `: ${event.message.headline}`}`
       case 'phase-started':
         // Most repairs and failovers have nothing to publish.
-        return event.phase === 'publish' ? null : this.#title()
+        return event.phase === 'publish' ? null : this.#phaseTitle()
       case 'phase-ended':
         return event.phase === 'login-again' ? this.#describeSuccess() : null
       case 'phase-failed':
-        return `${this.#title()}: ${event.isCanceled ? 'canceled' : 'failed'}`
+        return `${this.#phaseTitle()}: ${event.isCanceled ? 'canceled' : 'failed'}`
       case 'wait-started':
         return describeWait({ ...event, since: Date.now() })
       case 'key':
@@ -175,20 +181,27 @@ export class Progress {
   #logLineOfTarget(event: HsmEvent, verbose: boolean): string | null {
     if (event.type === 'logged-in')
       return verbose ? `${formatLocation(event)}: logged in as ${userName(event.user)}` : null
-    if (event.type === 'write') return verbose ? this.#describe(event, 'sent') : null
-    return this.#isInPhase || verbose ? this.#describe(event) : null
+    if (event.type === 'write') return verbose ? this.#describeTarget(event, 'sent') : null
+    return this.#isInPhase || verbose ? this.#describeTarget(event) : null
   }
 
   /** Returns what is running, and what comes after it. */
   tasks(): LiveTasks {
     const writes = [...this.#targets.values()].filter(({ type }) => type === 'write')
-    const phase = this.#isInPhase ? [this.#title() + this.#downFor()] : []
-    const sent =
-      this.#isInPhase && !this.prefix ? writes.map((one) => this.#describe(one, 'sent')) : []
-    const lines = [...phase, ...sent, ...[...this.#keys.values()].map(drawBar), ...this.waitLines()]
+    const phase = this.#isInPhase ? [this.#phaseTitle() + this.#downtimeSuffix()] : []
+    const writeLines =
+      this.#isInPhase && !this.prefix
+        ? writes.map((write) => this.#describeTarget(write, 'sent'))
+        : []
+    const lines = [
+      ...phase,
+      ...writeLines,
+      ...[...this.#keys.values()].map(drawBar),
+      ...this.waitLines(),
+    ]
     if (this.task) lines.unshift(this.task)
     if (lines.length === 0 && this.plan && this.hasBegun)
-      lines.push(`Prepare the next step${this.#downFor()}`)
+      lines.push(`Prepare the next step${this.#downtimeSuffix()}`)
     if (lines.length === 0)
       return { running: [], waiting: this.prefix && this.plan ? [this.plan.family] : [] }
     if (this.prefix) return { running: [[this.prefix + lines.join('. ')]], waiting: [] }
@@ -206,7 +219,7 @@ export class Progress {
     this.#scope = scope
     this.#isInPhase = true
     this.#targets.clear()
-    this.#published.clear()
+    this.#publishedSecrets.clear()
     // If a Region didn't work before its stage, this run can't know for how long it has been down.
     const { phase, region } = scope
     if (phase === 'before-change' && region && this.#stage?.runningBefore.includes(region))
@@ -217,26 +230,27 @@ export class Progress {
     const { phase } = this.#scope
     switch (event.type) {
       case 'phase-started':
-        return this.isInHook ? [this.#begun(this.#title() + this.#downFor())] : []
+        return this.isInHook ? [this.#startLine(this.#phaseTitle() + this.#downtimeSuffix())] : []
       case 'phase-failed':
         // Nothing else happens before the error of `prepare` is shown.
         if (phase === 'prepare') return []
         return [
           ...this.#linesOfTargets(),
-          ...this.#marked(event.isCanceled ? 'warning' : 'failed', this.logLine(event, false)),
+          ...this.#markedLine(event.isCanceled ? 'warning' : 'failed', this.logLine(event, false)),
         ]
       case 'phase-ended':
         return this.#linesOfSuccess()
       case 'undo-started':
-        return this.#marked('warning', this.logLine(event, false))
+        return this.#markedLine('warning', this.logLine(event, false))
       case 'hsm-created':
-        return this.#marked('ok', this.logLine(event, false))
+        return this.#markedLine('ok', this.logLine(event, false))
       case 'key': {
-        // Keys that were copied are counted on the last screen, but those that a stage shares aren't.
+        // Keys that were copied are counted on the last screen, but those that a stage shares
+        // aren't.
         const isShared =
           this.#stage && event.command === 'key share' && event.position === event.total
         return isShared
-          ? this.#marked(event.succeeded ? 'ok' : 'failed', describeKey(event, false))
+          ? this.#markedLine(event.succeeded ? 'ok' : 'failed', describeKey(event, false))
           : []
       }
       default:
@@ -246,16 +260,19 @@ export class Progress {
 
   #linesOfSuccess(): Block[] {
     // A refusal is no failure if the run goes on, since it then sets that password.
-    const refused = [...this.#targets.values()].filter(({ type }) => type === 'refused')
-    if (refused.length > 0)
-      return refused.flatMap((event) =>
-        this.#marked('warning', this.#describe(event, "can't log in yet")),
+    const refusals = [...this.#targets.values()].filter(({ type }) => type === 'refused')
+    if (refusals.length > 0)
+      return refusals.flatMap((event) =>
+        this.#markedLine('warning', this.#describeTarget(event, "can't log in yet")),
       )
     const isMinor = ['prepare', 'publish'].includes(this.#scope.phase)
-    return this.prefix && isMinor ? [] : this.#marked('ok', this.#describeSuccess())
+    return this.prefix && isMinor ? [] : this.#markedLine('ok', this.#describeSuccess())
   }
 
-  /** Says what the phase has done. A hook has its line already, and a cold Region has no HSM to set. */
+  /**
+   * Says what the phase has done, or returns null if there is nothing to say. A hook has its line
+   * already, and a cold Region has no HSM to set.
+   */
   #describeSuccess(): string | null {
     const targets = [...this.#targets.values()]
     switch (this.#scope.phase) {
@@ -265,11 +282,11 @@ export class Progress {
       case 'set':
         if (targets.length === 0) return null
         return this.prefix || !this.plan
-          ? this.#title()
-          : `${this.#title()}: ${describeCommands(targets, this.plan)}`
+          ? this.#phaseTitle()
+          : `${this.#phaseTitle()}: ${describeCommands(targets, this.plan)}`
       case 'publish':
-        return this.#published.size > 0
-          ? `Published the password to ${shortenList([...this.#published])}`
+        return this.#publishedSecrets.size > 0
+          ? `Published the password to ${shortenList([...this.#publishedSecrets])}`
           : null
       case 'login-again': {
         const regions = [...new Set(targets.map(({ region }) => region))].map((region) => {
@@ -279,39 +296,42 @@ export class Progress {
         return regions.length > 0 ? `Logins work in ${formatList(regions)}` : null
       }
       default:
-        return this.#title()
+        return this.#phaseTitle()
     }
   }
 
   /** Returns the phases that the plan expects in the rest of a stage. */
   #laterPhases({ regions }: StageEvent): string[] {
     if (this.plan === null || this.#isUndoing) return []
-    const planned = this.plan.stages.flat().filter(({ region }) => regions.includes(region))
-    const publishes = planned.some((one) => one.publishes.length > 0)
-    const restarts = publishes || planned.some(({ stops }) => stops)
-    const expected: Partial<Record<Phase, boolean>> = {
+    const regionPlans = this.plan.stages.flat().filter(({ region }) => regions.includes(region))
+    const publishes = regionPlans.some((regionPlan) => regionPlan.publishes.length > 0)
+    const restarts = publishes || regionPlans.some(({ stops }) => stops)
+    const isExpected: Partial<Record<Phase, boolean>> = {
       set: true,
       publish: publishes,
       'after-change': restarts && this.plan.hooks.includes('after-change'),
     }
-    const phases = Object.keys(TITLES) as Phase[]
+    const phases = Object.keys(PHASE_TITLES) as Phase[]
     return phases
       .slice(phases.indexOf(this.#scope.phase) + 1)
-      .flatMap((phase) => (expected[phase] ? TITLES[phase] : []))
+      .flatMap((phase) => (isExpected[phase] ? PHASE_TITLES[phase] : []))
   }
 
-  #title(): string {
+  #phaseTitle(): string {
     const { phase, region } = this.#scope
     // The undo of a rollback goes forward again.
     const restored = this.plan?.kind === 'rollback' ? 'new' : 'previous'
     const title =
-      phase === 'set' && this.#isUndoing ? `Restore the ${restored} password` : TITLES[phase]
+      phase === 'set' && this.#isUndoing ? `Restore the ${restored} password` : PHASE_TITLES[phase]
     const regions = this.#stage?.regions ?? []
     const namesRegion = this.prefix ? regions.length > 0 : region && regions.length > 1
     return namesRegion ? `${title} in ${region ?? formatList(regions)}` : title
   }
 
-  #downFor(): string {
+  /**
+   * Returns words such as `, down for 12s` while this run has a Region stopped, or else nothing.
+   */
+  #downtimeSuffix(): string {
     const { phase, region } = this.#scope
     const [, downtime] =
       [...this.#downtimes].find(([name, { to }]) => !to && name === (region ?? name)) ?? []
@@ -324,29 +344,29 @@ export class Progress {
       (event) =>
         new Marked(
           RESULTS[event.type].tone,
-          this.prefix + this.#describe(event),
+          this.prefix + this.#describeTarget(event),
           quotationsOf(event),
         ),
     )
   }
 
-  #describe(event: HsmEvent, result = RESULTS[event.type].text): string {
+  #describeTarget(event: HsmEvent, result = RESULTS[event.type].text): string {
     const subject = this.#subjectOf(event)
     const command = this.#targets.get(subject)?.command
     return `${subject}: ${command === undefined ? result : `${command}, ${result}`}`
   }
 
-  /** Names the user too, unless it's the only one that the plan changes. */
+  /** Returns an event's HSMs and its user. The user is left out if the plan changes no other. */
   #subjectOf(event: UserOnHsms): string {
     const where = formatLocation(event)
     return this.plan?.users.join() === event.user ? where : `${userName(event.user)} on ${where}`
   }
 
-  #begun(title: string): Block {
+  #startLine(title: string): Block {
     return new Hanging(paint('detail', '❯ '), this.prefix + title)
   }
 
-  #marked(tone: Tone, text: string | null): Block[] {
+  #markedLine(tone: Tone, text: string | null): Block[] {
     return text === null ? [] : [new Marked(tone, this.prefix + text)]
   }
 }
@@ -363,7 +383,7 @@ function stageTitles({ stage, regions, later }: StageEvent): string[] {
   )
 }
 
-/** Writes `changePswd on hsm-a, syncUser on 2 HSMs`. */
+/** Sums up a phase's commands, such as `changePswd on hsm-a, syncUser on 2 HSMs`. */
 function describeCommands(
   targets: readonly (HsmEvent & { command?: string })[],
   { utility }: PlanSummary,
@@ -372,10 +392,12 @@ function describeCommands(
   const byCommand = groupBy(targets, ({ type, command }) =>
     command && type !== 'accepted' ? command.replace(/ \d.*/, '') : 'not needed',
   )
-  const phrases = [...byCommand].map(([command, alike]) => {
+  const phrases = [...byCommand].map(([command, events]) => {
     const ids = [
       ...new Set(
-        alike.flatMap((one): readonly string[] => (isForClusters ? [one.clusterId] : one.hsmIds)),
+        events.flatMap((event): readonly string[] =>
+          isForClusters ? [event.clusterId] : event.hsmIds,
+        ),
       ),
     ]
     return `${command} on ${ids.length === 1 ? ids[0] : formatTargetCount(ids)}`
@@ -383,7 +405,7 @@ function describeCommands(
   return phrases.join(', ')
 }
 
-/** Rounds up, since "0s" would say that there was no downtime. */
+/** Formats a downtime as at least one second, since "0s" would say that there was none. */
 function formatDowntime(ms: number): string {
   return formatDuration(Math.max(ms, 1000))
 }
@@ -396,7 +418,10 @@ function describeWait({ what, until, usualMs, since }: WaitEvent & { since: numb
   return `Waiting for ${what} (${time})`
 }
 
-/** Without `verbose`, a log has a line for each failure, and for each tenth of the keys. */
+/**
+ * Returns the log line for a key, or null. Without `verbose`, there is a line only for each
+ * failure, for the last key, and for each tenth of the keys, at least ten keys apart.
+ */
 function describeKey(event: KeyEvent, verbose: boolean): string | null {
   const { region, clusterId, command, key, succeeded, position, total } = event
   const count = `${clusterId} (${region}): ${command}, ${position} of ${total}`

@@ -23,9 +23,9 @@ export async function askYesNo(question: string, signal: AbortSignal): Promise<b
   const message = printable(question)
   requireTerminal(message, 'To go on without the question, add --yes.')
   const { default: confirm } = await import('@inquirer/confirm')
-  return ask(signal, async (context) => {
+  return runPrompt(signal, async (context) => {
     if (canRedraw(context.output))
-      return confirm({ message: wrapped(message), default: false }, context)
+      return confirm({ message: wrapQuestion(message), default: false }, context)
     return /^y/i.test(await readLine(`${message} (y/N)`, context, { isHidden: false }))
   })
 }
@@ -48,10 +48,14 @@ export async function askSecret(
   while (true) {
     const answer = await askHidden(printable(question), signal)
     if (answer === '' && validate === undefined) continue
-    const fault = await catchExpected(Promise.resolve(new Secret(answer)).then(validate))
-    if (fault instanceof LockstepError) {
+    const rejection = await catchExpected(Promise.resolve(new Secret(answer)).then(validate))
+    if (rejection instanceof LockstepError) {
       process.stderr.write(
-        formatForStream(process.stderr, [`Try again: ${fault.text.headline}.`], NO_GLOBAL_FLAGS),
+        formatForStream(
+          process.stderr,
+          [`Try again: ${rejection.text.headline}.`],
+          NO_GLOBAL_FLAGS,
+        ),
       )
       continue
     }
@@ -62,18 +66,21 @@ export async function askSecret(
 
 async function askHidden(message: string, signal: AbortSignal): Promise<string> {
   const { default: password } = await import('@inquirer/password')
-  return ask(signal, (context) => {
+  return runPrompt(signal, (context) => {
     if (canRedraw(context.output))
       return password(
-        { message: wrapped(message), toggleMask: false, theme: { style: { maskedText: '' } } },
+        { message: wrapQuestion(message), toggleMask: false, theme: { style: { maskedText: '' } } },
         context,
       )
     return readLine(message, context, { isHidden: true })
   })
 }
 
-/** inquirer would break a long question within a word. It adds "? " before it, and " (y/N) " after it. */
-function wrapped(question: string): string {
+/**
+ * Wraps a question between its words, since inquirer would break it within one. It leaves room for
+ * the "? " and " (y/N) " that inquirer adds.
+ */
+function wrapQuestion(question: string): string {
   return wrap(question, widthOf(process.stderr) - '?  (y/N) '.length).join('\n  ')
 }
 
@@ -82,13 +89,16 @@ function requireTerminal(question: string, remedy: string): void {
   throw new LockstepError('USAGE', `no terminal to ask "${question}"`, remedy)
 }
 
-interface Context {
+interface PromptContext {
   readonly output: NodeJS.WriteStream
   readonly signal: AbortSignal
 }
 
 /** Runs a prompt. A signal, Ctrl-C, Ctrl-D or a closed terminal ends it with `INTERRUPTED`. */
-async function ask<T>(signal: AbortSignal, prompt: (context: Context) => Promise<T>): Promise<T> {
+async function runPrompt<T>(
+  signal: AbortSignal,
+  prompt: (context: PromptContext) => Promise<T>,
+): Promise<T> {
   // During a prompt, Ctrl-C arrives as a key instead of a signal. Emit SIGINT ourselves, so that
   // the rest of the run stops too.
   function interrupt(): void {
@@ -111,7 +121,7 @@ async function ask<T>(signal: AbortSignal, prompt: (context: Context) => Promise
 /** Asks on a terminal that inquirer can't draw on. */
 function readLine(
   message: string,
-  { output, signal }: Context,
+  { output, signal }: PromptContext,
   { isHidden }: { isHidden: boolean },
 ): Promise<string> {
   // With `terminal`, readline does the echoing itself. It's given no output stream, so what is

@@ -29,12 +29,12 @@ export function showTaskList(read: () => LiveTasks): () => Promise<void> {
   })
   const { running, waiting, laterStages } = read()
   const tasks = running.map(
-    ([title = ''], at): ListrTask => ({
+    ([title = ''], index): ListrTask => ({
       title: printable(title),
       async task(_, task) {
         function refresh(): void {
-          const [latest, ...details] = read().running[at]?.map(printable) ?? []
-          if (latest) task.title = latest
+          const [currentTitle, ...details] = read().running[index]?.map(printable) ?? []
+          if (currentTitle) task.title = currentTitle
           if (details.length > 0) task.output = details.slice(-MAX_LINES).join('\n')
         }
         refresh()
@@ -45,7 +45,8 @@ export function showTaskList(read: () => LiveTasks): () => Promise<void> {
     }),
   )
   tasks.push(...waitingTasks(waiting))
-  // A stage's title is printed already, above its finished phases. A blank title only indents the rest.
+  // A stage's title is printed already, above its finished phases. A blank title only indents the
+  // rest.
   const stage: ListrTask = { title: ' ', task: (_, task) => task.newListr(tasks) }
 
   // listr2 takes its width from stdout, even if that is a pipe.

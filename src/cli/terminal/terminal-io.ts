@@ -17,11 +17,13 @@ import { askSecret, askYesNo, hasTerminal } from './prompts.js'
 /** How long the terminal may stay empty before `PLEASE_WAIT` appears. */
 const EMPTY_SCREEN_MS = 1500
 const PLEASE_WAIT = "Working... If a Region doesn't answer, this takes half a minute."
-/** How often a log repeats what lockstep is waiting for. Some CI systems end a job that is silent. */
+/**
+ * How often a log repeats what lockstep is waiting for. Some CI systems end a job that is silent.
+ */
 const REMINDER_MS = 50_000
 
-/** What others, such as the `Outbox` and a `Recorder`, can listen to. */
-interface Heard {
+/** The events that `TerminalIo` emits to listeners, such as the `Outbox` and a `Recorder`. */
+interface TerminalEvents {
   event: [event: RunEvent & { family?: string }]
 }
 
@@ -29,7 +31,7 @@ interface Heard {
  * The `Io` of the CLI, which prints events and asks questions on stderr. Text and questions
  * go through one queue, so that they don't mix with each other or with the animated task list.
  */
-export class TerminalIo extends EventEmitter<Heard> implements Io {
+export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   /** Whether to print detailed, timestamped log lines, even in a terminal that could animate. */
   verbose = false
   /** Whether this is a scheduled job. Some schedulers give it a terminal, but nobody is there. */
@@ -38,9 +40,12 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
   globalFlags = NO_GLOBAL_FLAGS
   readonly #progress = new Progress()
   /** The progress of each family, if several run at the same time. */
-  readonly #families = new Map<string, Progress>()
+  readonly #progressByFamily = new Map<string, Progress>()
   readonly #hookOutput = new HookOutput('    | ')
-  /** The hook whose last line hasn't ended, and whether the cursor has gone back to that line's start. */
+  /**
+   * The hook whose last line hasn't ended, and whether the cursor has gone back to that line's
+   * start.
+   */
   #openLine: { hook: HookOutput; isAtStart: boolean } | null = null
   #queue: Promise<unknown> = Promise.resolve()
   #removeList: (() => Promise<void>) | null = null
@@ -68,11 +73,11 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
 
   /** Whether the run may have changed something. */
   get hasBegun(): boolean {
-    return this.#all.some(({ hasBegun }) => hasBegun)
+    return this.#allProgress.some(({ hasBegun }) => hasBegun)
   }
 
-  get #all(): Progress[] {
-    return [this.#progress, ...this.#families.values()]
+  get #allProgress(): Progress[] {
+    return [this.#progress, ...this.#progressByFamily.values()]
   }
 
   /** Whether progress is shown as an animated task list instead of log lines. */
@@ -95,7 +100,7 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
 
   /** Lets the progress show what a confirmed plan has yet to do. */
   expectChange(plan: PlanSummary): void {
-    const progress = this.#families.get(plan.family) ?? this.#progress
+    const progress = this.#progressByFamily.get(plan.family) ?? this.#progress
     progress.plan = plan
   }
 
@@ -106,11 +111,14 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
     this.note()
   }
 
-  /** @param family set for one of several families */
-  report(reported: RunEvent, family?: string): void {
-    const event = withMessage(reported)
+  /**
+   * Emits an event to the listeners, and shows it as progress or as a warning.
+   * @param family set for one of several families
+   */
+  report(rawEvent: RunEvent, family?: string): void {
+    const event = withMessage(rawEvent)
     this.emit('event', family ? { family, ...event } : event)
-    const progress = this.#families.get(family ?? '') ?? this.#progress
+    const progress = this.#progressByFamily.get(family ?? '') ?? this.#progress
     const { prefix } = progress
     progress.apply(event)
     if (event.type === 'wait-started' && !this.#isLive) this.#remindOfWaits()
@@ -122,16 +130,16 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
     else if (this.#isLive) this.note(...progress.permanentLines(event))
     else {
       const line = progress.logLine(event, this.verbose)
-      if (line !== null) this.note(logged(prefix + line), ...quotationsOf(event))
+      if (line !== null) this.note(withTimestamp(prefix + line), ...quotationsOf(event))
     }
   }
 
   /**
-   * Returns an operator for one of several families that run at the same time. It has one line in the
+   * Returns an `Io` for one of several families that run at the same time. It has one line in the
    * task list, and adds the family's name to its other lines and its events.
    */
   forFamily(family: string): Io {
-    this.#families.set(family, new Progress(`${family}: `))
+    this.#progressByFamily.set(family, new Progress(`${family}: `))
     const hookOutput = new HookOutput(`  ${printable(family)} | `)
     return {
       signal: this.signal,
@@ -143,25 +151,33 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
     }
   }
 
+  /** Asks for a secret, once the queued output is printed. See `Io.askSecret`. */
   askSecret(question: string, options: AskSecretOptions = {}): Promise<Secret> {
     this.#endPleaseWait()
     return this.#ask(question, () => askSecret(question, options, this.signal))
   }
 
+  /**
+   * Prints a chunk of a hook's output. If another hook has left a line open, it ends that first.
+   */
   showHookOutput(chunk: Uint8Array | string, hook = this.#hookOutput): void {
     if (this.#openLine?.hook !== hook) this.#endOpenLine()
     const text = hook.format(chunk, this.#openLine?.isAtStart === false)
     if (text === '') return
     this.#openLine = text.endsWith('\n') ? null : { hook, isAtStart: text.endsWith('\r') }
-    void this.#inTurn(async () => process.stderr.write(text))
+    void this.#enqueue(async () => process.stderr.write(text))
   }
 
+  /** Waits for the queued output, unless a question is open. */
   async flush(): Promise<void> {
     // Applications must not stay stopped until a person answers another family's question.
     if (this.#openQuestions === 0) await this.#queue
   }
 
-  /** @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C */
+  /**
+   * Asks a yes-or-no question, once the queued output is printed.
+   * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
+   */
   askYesNo(question: string): Promise<boolean> {
     return this.#ask(question, () => askYesNo(question, this.signal))
   }
@@ -184,18 +200,19 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
       this.#endOpenLine()
       this.#isInParagraph = text !== '\n' && !text.endsWith('\n\n')
     }
-    void this.#inTurn(async () => stream.write(text))
+    void this.#enqueue(async () => stream.write(text))
   }
 
   /** Removes the task list, and waits for queued output. */
   async endProgress(): Promise<void> {
     this.#endPleaseWait()
     clearInterval(this.#reminder)
-    for (const progress of this.#all) progress.stop()
+    for (const progress of this.#allProgress) progress.stop()
     if (this.#isLive) this.note()
     await this.#queue
   }
 
+  /** Queues a prompt. A job is refused even if it has a terminal, since nobody would answer. */
   async #ask<T>(question: string, prompt: () => Promise<T>): Promise<T> {
     if (this.isJob && hasTerminal()) {
       const remedy = "With --due, add --yes, and don't take a password from a prompt."
@@ -204,35 +221,36 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
     this.#endOpenLine()
     this.#isInParagraph ||= hasTerminal()
     this.#openQuestions += 1
-    return this.#inTurn(prompt).finally(() => this.#openQuestions--)
+    return this.#enqueue(prompt).finally(() => this.#openQuestions--)
   }
 
   #remindOfWaits(): void {
     this.#reminder ??= setInterval(() => {
-      for (const progress of this.#all)
-        for (const line of progress.waitLines()) this.note(logged(progress.prefix + line))
+      for (const progress of this.#allProgress)
+        for (const line of progress.waitLines()) this.note(withTimestamp(progress.prefix + line))
     }, REMINDER_MS).unref()
   }
 
   #endOpenLine(): void {
-    if (this.#openLine) void this.#inTurn(async () => process.stderr.write('\n'))
+    if (this.#openLine) void this.#enqueue(async () => process.stderr.write('\n'))
     this.#openLine = null
   }
 
+  /** Whether the task list should be on the screen now. */
   get #isAnimated(): boolean {
     return (
       this.#isLive &&
-      !this.#all.some(({ isInHook }) => isInHook) &&
+      !this.#allProgress.some(({ isInHook }) => isInHook) &&
       this.#tasks().running.length > 0
     )
   }
 
   #tasks(): LiveTasks {
-    if (this.#families.size === 0) return this.#progress.tasks()
-    const all = this.#all.map((progress) => progress.tasks())
+    if (this.#progressByFamily.size === 0) return this.#progress.tasks()
+    const taskLists = this.#allProgress.map((progress) => progress.tasks())
     return {
-      running: all.flatMap(({ running }) => running),
-      waiting: all.flatMap(({ waiting }) => waiting),
+      running: taskLists.flatMap(({ running }) => running),
+      waiting: taskLists.flatMap(({ waiting }) => waiting),
     }
   }
 
@@ -247,14 +265,14 @@ export class TerminalIo extends EventEmitter<Heard> implements Io {
    * output while it draws, so the task list is removed first, and drawn again once the queue is
    * empty.
    */
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(() => this.#removeList?.()).then(work)
-    const turn = Promise.allSettled([result]).then(async () => {
-      if (this.#queue !== turn || !this.#isAnimated) return
+    const queueEnd = Promise.allSettled([result]).then(async () => {
+      if (this.#queue !== queueEnd || !this.#isAnimated) return
       const { showTaskList } = await import('./task-list.js')
       if (this.#isAnimated) this.#removeList = showTaskList(() => this.#tasks())
     })
-    this.#queue = turn
+    this.#queue = queueEnd
     return result
   }
 }
@@ -265,6 +283,6 @@ function withMessage(event: RunEvent): RunEvent {
 }
 
 /** Returns a line of a log, which begins with the time. */
-function logged(text: string): Block {
+function withTimestamp(text: string): Block {
   return `${new Date().toISOString().replace(/\.\d+/, '')} ${text}`
 }

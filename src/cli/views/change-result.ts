@@ -30,10 +30,11 @@ const VERBS: Record<ChangingKind, string> = {
 }
 
 /** A change that has begun, and so has a plan. */
-type Applied = ChangeResult & { readonly plan: PlanSummary }
+type AppliedChange = ChangeResult & { readonly plan: PlanSummary }
 
 /**
- * With `--all`, a family that was left alone may have nothing but an `CommandResult`.
+ * Returns the view of a password change. With `--all`, a family that was left alone may have
+ * nothing but a `CommandResult`.
  * @param verb how the verdict about several families begins
  */
 export function changeView(verb = 'Rotated'): ResultView<CommandResult | ChangeResult> {
@@ -70,10 +71,10 @@ export function changeView(verb = 'Rotated'): ResultView<CommandResult | ChangeR
       if (error) return isDeliberate(error) ? [] : [errorProblem(error, error.remedy)]
       if (outcome === 'blocked') return warnOfStopped(status)
       if (!result.changed) return []
-      const behind = status.regions.flatMap(({ region, state }) =>
+      const behindWarnings = status.regions.flatMap(({ region, state }) =>
         state === 'behind' ? problem('warning', `Logins in ${region} may fail until a repair`) : [],
       )
-      return [...problemsOf(findings, next), ...behind, ...problemsOfStatus(status)]
+      return [...problemsOf(findings, next), ...behindWarnings, ...problemsOfStatus(status)]
     },
   }
 }
@@ -92,8 +93,9 @@ export function warnOfStopped({ regions }: Status): Marked[] {
 }
 
 /**
- * Without hooks, a person has stopped applications, perhaps for an earlier run. After a pause, this leaves
- * out the Regions that have yet to change, since their applications would be in the way of a resume.
+ * Returns the step that tells a person to start applications again, for a family without hooks.
+ * That person has stopped them, perhaps for an earlier run. After a pause, the step leaves out the
+ * Regions that have yet to change, since their applications would be in the way of a resume.
  */
 export function stepsToStart(result: CommandResult | ChangeResult): Step[] {
   if (!wasApplied(result)) return []
@@ -108,19 +110,25 @@ export function stepsToStart(result: CommandResult | ChangeResult): Step[] {
   ]
 }
 
-/** One of several families has only a cell, which after a pause must tell what its table of Regions would. */
-function describeBriefly(result: Applied): string {
+/**
+ * Sums up a family's change in one cell, for a table of several families. After a pause, it
+ * describes the applications of each Region.
+ */
+function describeBriefly(result: AppliedChange): string {
   if (result.error === null) return verdictOnChange(result).text
   return result.status.regions
     .map((region) => `${region.region}: ${applicationsCell(region, result)}`)
     .join('; ')
 }
 
-function wasApplied(result: CommandResult | ChangeResult): result is Applied {
+function wasApplied(result: CommandResult | ChangeResult): result is AppliedChange {
   return result.changed && 'plan' in result
 }
 
-/** A resume is a repair, but it's named after the change that it finishes. */
+/**
+ * Returns the kind of change that a screen names. A resume is a repair, but it's named after the
+ * change that it finishes.
+ */
 function kindOf({ kind, finishes }: PlanSummary): ChangingKind {
   if (kind === 'rotate' || kind === 'admins') return 'rotate'
   return kind === 'rollback' ? kind : (finishes ?? 'repair')
@@ -155,7 +163,10 @@ function verdictOnChange(result: CommandResult | ChangeResult): Verdict {
     : { tone: 'warning', text: `${text}, but not everywhere` }
 }
 
-function verdictOnPause({ family, plan, stopped, status }: Applied, error: LockstepError): Verdict {
+function verdictOnPause(
+  { family, plan, stopped, status }: AppliedChange,
+  error: LockstepError,
+): Verdict {
   const paused = `Paused the ${CHANGE_NAMES[kindOf(plan)]} of ${family}`
   const down = formatList([...new Set([...stopped, ...regionsWhere(status, isRefusing)])])
   if (down && plan.hasApplications)
@@ -168,8 +179,10 @@ function verdictOnPause({ family, plan, stopped, status }: Applied, error: Locks
   }
 }
 
-/** Returns what this run's logins have reached: HSMs with CMU, but only clusters with CloudHSM CLI. */
-function verifiedTargets({ plan, status }: Applied): readonly string[] {
+/**
+ * Returns what this run's logins have reached: HSMs with CMU, but only clusters with CloudHSM CLI.
+ */
+function verifiedTargets({ plan, status }: AppliedChange): readonly string[] {
   const isByHsm = capabilitiesOf(plan.utility).target === 'HSM'
   return status.regions
     .flatMap(({ clusters }) => clusters)
@@ -179,7 +192,7 @@ function verifiedTargets({ plan, status }: Applied): readonly string[] {
     })
 }
 
-function regionsTable(result: Applied): Table {
+function regionsTable(result: AppliedChange): Table {
   const { status, plan } = result
   const rows = status.regions.map((region) => [
     region.region,
@@ -189,10 +202,10 @@ function regionsTable(result: Applied): Table {
   return new Table(['Region', 'Password', 'Applications'], rows)
 }
 
-/** lockstep knows of applications only through its hooks and its logins. */
+/** Describes a Region's applications, as far as lockstep's hooks and logins can tell. */
 function applicationsCell(
   { region, state, condition }: RegionStatus,
-  { stopped, restarted, error }: Applied,
+  { stopped, restarted, error }: AppliedChange,
 ): Text {
   // With a password that the HSMs don't have, applications would lock their user.
   if (stopped.includes(region))

@@ -30,7 +30,7 @@ const METRICS = {
 /**
  * The measured values. What the check couldn't measure is left out, since any number would mislead.
  */
-type Values = Partial<Record<keyof typeof METRICS, number>>
+type MetricValues = Partial<Record<keyof typeof METRICS, number>>
 
 /**
  * Renders Prometheus's text format. The time of the check is a metric of its own, because
@@ -47,11 +47,11 @@ export function renderPrometheus({ checkedAt, families }: CheckReport): string {
   ])
   const gauges = Object.entries(METRICS).map(([key, [name, help]]) => {
     const samples = rows.flatMap(({ labels, values }) =>
-      key in values ? `{${labels}} ${values[key as keyof Values]}` : [],
+      key in values ? `{${labels}} ${values[key as keyof MetricValues]}` : [],
     )
     return renderGauge(name, help, samples)
   })
-  const times = families.map((check) => `{${labelOf(check)}} ${secondsOf(checkedAt)}`)
+  const times = families.map((check) => `{${labelOf(check)}} ${toEpochSeconds(checkedAt)}`)
   return gauges.join('') + renderGauge('check_timestamp_seconds', 'When the check ended.', times)
 }
 
@@ -61,47 +61,50 @@ export function renderPrometheus({ checkedAt, families }: CheckReport): string {
 export function renderEmf({ checkedAt, families }: CheckReport): string {
   const events = families.flatMap((check) => {
     const Family = printable(check.family)
-    // `Why` is no metric. It tells a person who reads the log why the family isn't ready.
+    // `Why` isn't a metric. It tells a person who reads the log why the family isn't ready.
     const Why = printable(reasonOf(check)) || undefined
     return [
-      { Why, ...logEvent(checkedAt, { Family }, measureFamily(check, checkedAt)) },
+      { Why, ...toEmfEvent(checkedAt, { Family }, measureFamily(check, checkedAt)) },
       ...check.regions.map((region) =>
-        logEvent(checkedAt, { Family, Region: region.region }, measureRegion(region, check)),
+        toEmfEvent(checkedAt, { Family, Region: region.region }, measureRegion(region, check)),
       ),
     ]
   })
   return events.map((event) => `${JSON.stringify(event)}\n`).join('')
 }
 
-function measureFamily(check: FamilyCheck, checkedAt: string): Values {
+function measureFamily(check: FamilyCheck, checkedAt: string): MetricValues {
   const { state, needsAttention, outage, password, findings, regions } = check
   const codes = findings.map(({ code }) => code)
-  const values: Values = {
+  const values: MetricValues = {
     Ready: Number(state === 'ready'),
     NeedsAttention: Number(needsAttention),
   }
   if (state !== 'unknown') {
     values.FailedOver = Number(outage !== null)
-    values.FailoverAge = outage ? secondsOf(checkedAt) - secondsOf(outage.at) : 0
+    values.FailoverAge = outage ? toEpochSeconds(checkedAt) - toEpochSeconds(outage.at) : 0
   }
-  const running = regions.filter(({ hsms }) => hsms !== 0)
-  if (findings.some((one) => one.severity !== 'note' && isAboutKeys(one))) values.KeysDiffer = 1
-  else if (running.length > 0 && running.every(({ keys }) => keys !== null)) values.KeysDiffer = 0
+  const runningRegions = regions.filter(({ hsms }) => hsms !== 0)
+  if (findings.some((finding) => finding.severity !== 'note' && isAboutKeys(finding)))
+    values.KeysDiffer = 1
+  else if (runningRegions.length > 0 && runningRegions.every(({ keys }) => keys !== null))
+    values.KeysDiffer = 0
   if (password === null) return values
-  values.PasswordAge = secondsOf(checkedAt) - secondsOf(password.createdAt)
+  values.PasswordAge = toEpochSeconds(checkedAt) - toEpochSeconds(password.createdAt)
   values.Overdue = Number(codes.includes('OVERDUE'))
   values.RotationOpen = Number(codes.includes('UNFINISHED_CHANGE'))
   if (password.dueAt !== null)
-    values.RotationInterval = secondsOf(password.dueAt) - secondsOf(password.createdAt)
+    values.RotationInterval = toEpochSeconds(password.dueAt) - toEpochSeconds(password.createdAt)
   return values
 }
 
 function measureRegion(
   { region, state, works, stopped, hsms }: RegionCheck,
   { outage }: FamilyCheck,
-): Values {
-  const values: Values = { RegionReady: Number(state === 'ready') }
-  // Prometheus's alerts keep a Region's last known values. This tells them that no newer ones will come.
+): MetricValues {
+  const values: MetricValues = { RegionReady: Number(state === 'ready') }
+  // Prometheus's alerts keep a Region's last known values. This tells them that no newer ones will
+  // come.
   if (outage?.lost.includes(region)) values.RegionInService = 0
   else if (hsms !== null) values.RegionInService = Number(hsms > 0)
   // Every change stops a Region for a moment, so that has a metric of its own.
@@ -128,7 +131,7 @@ function renderGauge(suffix: string, help: string, samples: readonly string[]): 
  * Builds a log event from which CloudWatch extracts `values` as metrics.
  * Source: Amazon CloudWatch User Guide, "Specification: Embedded metric format".
  */
-function logEvent(at: string, dimensions: Record<string, string>, values: Values): object {
+function toEmfEvent(at: string, dimensions: Record<string, string>, values: MetricValues): object {
   const directive = {
     Namespace: 'Lockstep',
     Dimensions: [Object.keys(dimensions)],
@@ -138,6 +141,6 @@ function logEvent(at: string, dimensions: Record<string, string>, values: Values
   return { ...dimensions, ...values, _aws }
 }
 
-function secondsOf(time: string): number {
+function toEpochSeconds(time: string): number {
   return Math.floor(Date.parse(time) / 1000)
 }

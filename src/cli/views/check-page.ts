@@ -1,4 +1,5 @@
-// The readiness page for auditors. It begins with an overview, and has the blocks of the screen below that.
+// The readiness page for auditors. It begins with an overview, and has the blocks of the screen
+// below that.
 
 import type { FamilyCheck } from '../../check/check-family.js'
 import type { GlobalFlags } from '../../core/errors/global-flags.js'
@@ -44,15 +45,15 @@ export function renderCheckPage(
   globalFlags: GlobalFlags,
 ): string {
   const sorted = worstLast(families.toReversed()).reverse()
-  function all(key: 'family' | 'by' | 'accounts'): string {
+  function listDistinct(key: 'family' | 'by' | 'accounts'): string {
     return [...new Set(families.flatMap((family) => family[key]))].join(', ') || 'not known'
   }
   const overview = [
     verdictOnChecks(families),
     new Facts(
       ['Checked', formatMinute(checkedAt)],
-      ['By', all('by')],
-      ['Account', all('accounts')],
+      ['By', listDistinct('by')],
+      ['Account', listDistinct('accounts')],
     ),
     new Table(
       ['Family', 'State', 'Source', 'Standby', "Standby's login", "Standby's last backup"],
@@ -69,7 +70,7 @@ export function renderCheckPage(
     ])
   })
   const simulated = families.some((family) => family.simulated)
-  const about = { kind: 'readiness check', names: all('family'), at: checkedAt, simulated }
+  const about = { kind: 'readiness check', names: listDistinct('family'), at: checkedAt, simulated }
   return renderReport(
     about,
     [toHtml(overview), section('Findings and notes', findings, globalFlags), details],
@@ -77,14 +78,14 @@ export function renderCheckPage(
   )
 }
 
-/** Every Region but the source's is a standby. */
+/** Returns a row for each of a family's standbys, which are all Regions but the source's. */
 function standbyRows({ family, state, regions }: FamilyCheck, checkedAt: string): Row[] {
   const [source, ...standbys] = regions
   const { tone, text } = READINESS[state]
-  const start = [paint('heading', family), paint(tone, text), source?.region ?? '-']
-  if (standbys.length === 0) return [[...start, source ? 'none' : '-']]
-  return standbys.map(({ region, condition, backupAt }, at) => [
-    ...start.map((cell) => (at === 0 ? cell : '')),
+  const familyCells = [paint('heading', family), paint(tone, text), source?.region ?? '-']
+  if (standbys.length === 0) return [[...familyCells, source ? 'none' : '-']]
+  return standbys.map(({ region, condition, backupAt }, index) => [
+    ...familyCells.map((cell) => (index === 0 ? cell : '')),
     region,
     condition === 'cold' ? 'cold' : LOGIN_CELLS[condition],
     backupAt

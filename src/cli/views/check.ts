@@ -39,15 +39,20 @@ export const LOGIN_CELLS: Record<Condition, Text> = {
   untried: paint('unknown', 'not verified'),
 }
 
-/** The notes that a screen always shows, because they cost money or keys. The others are counted. */
+/**
+ * The notes that a screen always shows, because they cost money or keys. The others are counted.
+ */
 const SHOWN_NOTES: readonly Finding['code'][] = ['STARTED', 'OLD_BACKUP']
 
-/** Renders one family's Regions, or a row for each family. With `verbose`, each gets its whole screen. */
+/**
+ * Renders one family's Regions, or a row for each family. With `verbose`, each gets its whole
+ * screen.
+ */
 export function renderCheck({ families }: CheckReport, verbose = false): Block[] {
   const sorted = worstLast(families)
   const step = renderSteps(lastStep(sorted))
   if (families.length === 1 || verbose)
-    return paragraphs(...sorted.map((one) => renderFamilyCheck(one, verbose)), step)
+    return paragraphs(...sorted.map((check) => renderFamilyCheck(check, verbose)), step)
 
   // The worst families come last, because the first rows of a long table scroll off the screen.
   const rows = sorted.map((check) => [
@@ -94,23 +99,29 @@ export function verdictOnChecks(families: readonly FamilyCheck[]): Headline {
   const [first, second] = families
   if (families.every(({ outage }) => outage)) {
     const subject = second ? `${families.length} families are` : `${first?.family} is`
-    const isUp = families.every((one) => listWorkingRegions(one) && !one.needsAttention)
+    const isUp = families.every((check) => listWorkingRegions(check) && !check.needsAttention)
     return isUp
       ? new Headline('warning', `${subject} failed over, so not ready until you fail back`)
       : new Headline('failed', `${subject} failed over, with problems`)
   }
   if (first && !second) return new Headline(tone, describeReadiness(first))
-  const ready = families.filter(({ state }) => state === 'ready').length
+  const readyCount = families.filter(({ state }) => state === 'ready').length
   return new Headline(
     tone,
-    `${ready} of ${families.length} families ${ready === 1 ? 'is' : 'are'} ready`,
+    `${readyCount} of ${families.length} families ${readyCount === 1 ? 'is' : 'are'} ready`,
   )
 }
 
-/** Names the Regions that are in the family's state, unless all of them are. */
+/**
+ * Says whether a family is ready. If that isn't the same in all its Regions, it names those to
+ * which the verdict applies.
+ */
 function describeReadiness({ family, state, regions, accepted }: FamilyCheck): string {
-  const alike = regions.filter((region) => region.state === state).map(({ region }) => region)
-  const where = alike.length === regions.length ? '' : ` in ${formatList(alike)}`
+  const matchingRegions = regions
+    .filter((region) => region.state === state)
+    .map(({ region }) => region)
+  const where =
+    matchingRegions.length === regions.length ? '' : ` in ${formatList(matchingRegions)}`
   if (state === 'unknown') return `Can't tell whether ${family} is ready${where}`
   if (state === 'not-ready') {
     const allWork = accepted.length > 0 && regions.every(({ works, hsms }) => works || hsms === 0)
@@ -124,9 +135,11 @@ export function renderProblems(families: readonly FamilyCheck[], verbose: boolea
   const isHidden = ({ severity, code }: Finding) =>
     severity === 'note' && !verbose && !SHOWN_NOTES.includes(code)
   const problems = listProblems(families, ({ findings, next, outage, notChecked }) => {
-    const shown = findings.filter((one) => !isHidden(one) && one.code !== 'FAILED_OVER')
+    const shownFindings = findings.filter(
+      (finding) => !isHidden(finding) && finding.code !== 'FAILED_OVER',
+    )
     const gaps = verbose ? notChecked.map((what) => problem('warning', `Not checked: ${what}`)) : []
-    return [...renderOutage(outage), ...problemsOf(shown, next, verbose), ...gaps]
+    return [...renderOutage(outage), ...problemsOf(shownFindings, next, verbose), ...gaps]
   })
   const { length } = listProblems(families, ({ findings }) =>
     problemsOf(findings.filter(isHidden), null),
@@ -145,10 +158,11 @@ export function listWorkingRegions({
 
 /**
  * Returns the first line of the worst finding, or an empty string if the family is ready. Keys come
- * last, so that a new key doesn't hide why an alarm rings.
+ * last, so that a new key doesn't hide why an alarm has fired.
  */
 export function reasonOf({ state, findings }: FamilyCheck): string {
-  const worst = findings.find((one) => one.severity !== 'note' && !isAboutKeys(one)) ?? findings[0]
+  const worst =
+    findings.find((finding) => finding.severity !== 'note' && !isAboutKeys(finding)) ?? findings[0]
   return state === 'ready' ? '' : (worst?.message.headline ?? '')
 }
 

@@ -20,18 +20,21 @@ export function renderClusters(
 ): Block[] {
   const { groups, unseenOrigins, searched, failures } = discovery
   const clones = groups.filter(({ clusters }) => clusters.length > 1)
-  const single = groups.flatMap(({ clusters }) => (clusters.length === 1 ? clusters : []))
-  const found = `Found ${pluralize(discovery.clusters.length, 'cluster')} in a search of ${pluralize(searched.length, 'Region')}`
+  const withoutClones = groups.flatMap(({ clusters }) => (clusters.length === 1 ? clusters : []))
+  const summary = `Found ${pluralize(discovery.clusters.length, 'cluster')} in a search of ${pluralize(searched.length, 'Region')}`
   return paragraphs(
     failures.length > 0
-      ? new Headline('warning', `${found}, but couldn't search everywhere`)
-      : new Headline(groups.length > 0 ? 'ok' : 'warning', found),
+      ? new Headline('warning', `${summary}, but couldn't search everywhere`)
+      : new Headline(groups.length > 0 ? 'ok' : 'warning', summary),
     ...clones.map(({ clusters, evidence }) => [
       'These are clones of each other:',
       clusterTable(clusters, verbose),
       ...(verbose ? evidence.map((fact) => `Why: ${fact}`) : []),
     ]),
-    single.length > 0 && ['No clone of these was found:', clusterTable(single, verbose)],
+    withoutClones.length > 0 && [
+      'No clone of these was found:',
+      clusterTable(withoutClones, verbose),
+    ],
     verbose && hsmTable(discovery.clusters),
     verbose && `Searched ${searched.join(', ')}.`,
     warnings(...formatFailures(failures), ...unseenOrigins.map(({ message }) => message)),
@@ -92,12 +95,12 @@ function hsmTable(clusters: readonly Cluster[]): Table {
 
 function remarksOn(cluster: Cluster, verbose: boolean): Text {
   const { state, hsms, mode, profile, nameTag } = cluster
-  const inactive = hsms.length - activeHsms(cluster).length
+  const inactiveCount = hsms.length - activeHsms(cluster).length
   const details = [
     nameTag,
     state !== 'ACTIVE' && paint('warning', state),
     isCold(cluster) && 'cold',
-    inactive > 0 && paint('warning', `${inactive} not ACTIVE`),
+    inactiveCount > 0 && paint('warning', `${inactiveCount} not ACTIVE`),
     verbose && mode,
     profile && `profile ${profile}`,
   ]

@@ -23,47 +23,56 @@ export type NoticeView = Omit<Notice, 'lines'> & { readonly lines: readonly Bloc
 
 /** The parts of the last screen that differ between commands. */
 export interface ResultView<Result extends CommandResult> {
-  /** @param count how many families the command had. Those without a result have failed. */
+  /**
+   * Returns the first line of the screen.
+   * @param count how many families the command had. Those without a result have failed.
+   */
   verdict(results: readonly [Result, ...Result[]], count: number): Verdict
   /** The titles of the columns that follow the family's name. */
   readonly columns: readonly string[]
+  /** Returns a family's cell for each of `columns`. */
   cells(result: Result): Text[]
   /** Returns what a screen about one family has in place of that table. */
   details?(result: Result): Block[]
   /** Returns what is wrong, or needs attention. */
   problems(result: Result): Marked[]
-  /** Returns what a person must do after the ending's `delivery`, and before its next step. */
+  /** Returns what a person must do after the result's `delivery`, and before its next step. */
   firstSteps?(result: Result): readonly Step[]
 }
 
-/** Renders the last screen. It's empty after a plan that was only shown, unless a family has failed. */
+/**
+ * Renders the last screen. It's empty after a plan that was only shown, unless a family has failed.
+ */
 export function renderResults<Result extends CommandResult>(
-  endings: readonly (Result | FailedResult)[],
+  results: readonly (Result | FailedResult)[],
   view: ResultView<Result>,
 ): Block[] {
-  if (!endings.some(wentBeyondPlan)) return []
-  const [only] = endings.length === 1 ? endings : []
-  if (only instanceof FailedResult) return renderError(only.error)
+  if (!results.some(wentBeyondPlan)) return []
+  const [onlyResult] = results.length === 1 ? results : []
+  if (onlyResult instanceof FailedResult) return renderError(onlyResult.error)
 
-  const results = endings.filter((one): one is Result => !(one instanceof FailedResult))
-  const [first, ...others] = results
+  const viewResults = results.filter(
+    (result): result is Result => !(result instanceof FailedResult),
+  )
+  const [first, ...others] = viewResults
   const { tone, text }: Verdict = first
-    ? view.verdict([first, ...others], endings.length)
+    ? view.verdict([first, ...others], results.length)
     : { tone: 'failed', text: 'The command failed for every family' }
-  const rows = endings.map((one) => [
-    one.family,
-    ...(one instanceof FailedResult ? [paint('failed', 'failed')] : view.cells(one)),
+  const rows = results.map((result) => [
+    result.family,
+    ...(result instanceof FailedResult ? [paint('failed', 'failed')] : view.cells(result)),
   ])
-  const hasNews = results.some(({ outcome }) => outcome !== 'up-to-date')
-  const unplanned = endings.filter(({ outcome }) => outcome !== 'planned')
+  const hasNews = viewResults.some(({ outcome }) => outcome !== 'up-to-date')
+  const unplanned = results.filter(({ outcome }) => outcome !== 'planned')
   return paragraphs(
     new Headline(tone, text),
-    hasNews && ((only && view.details?.(only)) ?? new Table(['Family', ...view.columns], rows)),
-    listProblems(endings, (one) =>
-      one instanceof FailedResult ? [errorProblem(one.error)] : view.problems(one),
+    hasNews &&
+      ((onlyResult && view.details?.(onlyResult)) ?? new Table(['Family', ...view.columns], rows)),
+    listProblems(results, (result) =>
+      result instanceof FailedResult ? [errorProblem(result.error)] : view.problems(result),
     ),
     renderSteps(
-      ...results.flatMap((one) => [one.delivery, ...(view.firstSteps?.(one) ?? [])]),
+      ...viewResults.flatMap((result) => [result.delivery, ...(view.firstSteps?.(result) ?? [])]),
       lastStep(byOutcome(unplanned)),
     ),
   )
@@ -79,27 +88,27 @@ export function verdictOnBatch(
   count: number,
   done = results.filter(({ outcome }) => outcome === 'done'),
 ): Verdict {
-  const planned = results.filter(({ outcome }) => outcome === 'planned').length
+  const plannedCount = results.filter(({ outcome }) => outcome === 'planned').length
   const text =
-    planned > 0
-      ? `Would change ${planned} of ${count} families`
+    plannedCount > 0
+      ? `Would change ${plannedCount} of ${count} families`
       : `${verb} ${done.length} of ${count} families`
   if (results.length < count || results.some(({ error }) => error)) return { tone: 'failed', text }
-  if (planned > 0 || results.some(exitCodeFor)) return { tone: 'warning', text }
+  if (plannedCount > 0 || results.some(exitCodeFor)) return { tone: 'warning', text }
   if (done.length === 0) return { tone: 'ok', text: 'There was nothing to do' }
   return { tone: 'ok', text: `${verb} ${done.length} ${done.length === 1 ? 'family' : 'families'}` }
 }
 
 /** Builds a family's notification, which says what its own screen would. Null if it gets none. */
 export function resultNotice<Result extends CommandResult>(
-  ending: Result | FailedResult,
+  result: Result | FailedResult,
   view: ResultView<Result>,
 ): NoticeView | null {
-  if (ending instanceof FailedResult) return failureNotice(ending.error)
-  const { outcome, error, findings } = ending
+  if (result instanceof FailedResult) return failureNotice(result.error)
+  const { outcome, error, findings } = result
   if (!OUTCOMES[outcome].notifies) return null
   const cause = error ?? findings.find(({ severity }) => severity !== 'note')
-  return { outcome, code: cause?.code ?? null, lines: renderResults([ending], view) }
+  return { outcome, code: cause?.code ?? null, lines: renderResults([result], view) }
 }
 
 /** Builds the notification for an error that a run has thrown. */

@@ -24,17 +24,25 @@ const TOPICS: readonly DoctorCheck['topic'][] = [
 
 /** Renders a row for each Region, and what is wrong. With `verbose`, it lists every check. */
 export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): Block[] {
-  const failed = checks.filter(({ code }) => code !== null)
-  const passed = checks.filter(({ code, checked }) => checked && code === null)
-  // A route that wasn't tried, and who can read the state, are never just counted.
+  const failedChecks = checks.filter(({ code }) => code !== null)
+  const passedChecks = checks.filter(({ code, checked }) => checked && code === null)
+  // Most notes are only counted. Those about an untried route, and about who can read the state,
+  // are always shown.
   const notes = checks.filter(({ checked }) => !checked)
-  const shown = notes.filter(({ topic }) => verbose || topic === 'state' || topic === 'route')
-  const rows = [...groupBy(checks, ({ region }) => region)].flatMap(([region, own]) =>
+  const shownNotes = notes.filter(({ topic }) => verbose || topic === 'state' || topic === 'route')
+  const rows = [...groupBy(checks, ({ region }) => region)].flatMap(([region, regionChecks]) =>
     region
-      ? [[region, ...TOPICS.map((name) => cellOfChecks(own.filter(({ topic }) => topic === name)))]]
+      ? [
+          [
+            region,
+            ...TOPICS.map((name) =>
+              cellOfChecks(regionChecks.filter(({ topic }) => topic === name)),
+            ),
+          ],
+        ]
       : [],
   )
-  const facts = passed
+  const facts = passedChecks
     .filter(({ topic }) => verbose || topic === 'utility' || topic === 'identity')
     .map(
       ({ topic, region, message }): Fact => [
@@ -43,18 +51,18 @@ export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): B
       ],
     )
   return paragraphs(
-    failed.length > 0
-      ? new Headline('failed', `Found ${pluralize(failed.length, 'problem')}`)
+    failedChecks.length > 0
+      ? new Headline('failed', `Found ${pluralize(failedChecks.length, 'problem')}`)
       : new Headline('ok', 'Found no problem with the utility, the routes or the access to AWS'),
     new Table(['Region', ...TOPICS.map(capitalize)], rows),
     new Facts(...distinctBy(facts, String)),
     [
       // One `init` cures all missing secrets, so it's named only once, as the next step.
-      ...distinctBy(failed, ({ message }) => String(message)).map((check) =>
+      ...distinctBy(failedChecks, ({ message }) => String(message)).map((check) =>
         problem('failed', check.message, needsInit(check) ? null : check.remedy),
       ),
-      ...shown.map(({ message }) => problem('warning', message)),
-      ...renderHiddenNotesHint(notes.length - shown.length),
+      ...shownNotes.map(({ message }) => problem('warning', message)),
+      ...renderHiddenNotesHint(notes.length - shownNotes.length),
     ],
     renderSteps(next),
   )

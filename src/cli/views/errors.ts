@@ -1,5 +1,5 @@
-// Turns errors into text and exit codes. It also rewords oclif's usage errors, because they quote
-// what was typed, which may be a misplaced password.
+// Turns errors into text. It also rewords oclif's usage errors, because they quote what was typed,
+// which may be a misplaced password.
 
 import type { Command, Config } from '@oclif/core'
 import { ExternalCommand, LockstepCommand } from '../../core/errors/command.js'
@@ -82,7 +82,7 @@ export function errorProblem({ code, text }: LockstepError, remedy: Step | null 
  * it quotes what was typed, which may be a misplaced password.
  */
 export function usageError(error: Error, command: Command.Class): LockstepError {
-  const message = describeMistake(error, command)
+  const message = describeParseError(error, command)
   const help = helpStep('See the arguments and flags:', `${command.id.replace(':', ' ')} --help`)
   if (error instanceof LockstepError)
     return new LockstepError('USAGE', message, error.remedy ?? help)
@@ -101,14 +101,18 @@ function helpStep(instruction: string, words: string): Step {
   return { instruction, command: ExternalCommand.of<string>('lockstep', words) }
 }
 
-/** An example's Region may be one of the user's own, so it must not look like advice to paste. */
+/**
+ * Returns a command's first example, without "lockstep". The Regions of `--lost`, `--from` and
+ * `--to` become a placeholder, since a real one could look like advice to paste.
+ */
 function exampleOf({ examples }: Command.Class): string {
   return String(examples[0])
     .replace('lockstep ', '')
     .replace(/(?<=--(lost|from|to) )[a-z]+-[a-z]+-\d/g, 'REGION')
 }
 
-function describeMistake(error: Error, { flags = {}, args }: Command.Class): string | Message {
+/** Rewords an error of oclif's parser, without any value that was typed. */
+function describeParseError(error: Error, { flags = {}, args }: Command.Class): string | Message {
   const { message } = error
   // If a flag's `parse` threw the error, oclif has put the flag's name before its `message`.
   if (error instanceof LockstepError) {
@@ -126,22 +130,24 @@ function describeMistake(error: Error, { flags = {}, args }: Command.Class): str
     return `--${name} takes ${formatList(flag.options ?? [], 'or')}`
   }
   const missing = message.match(/(?<=Missing required flag )[\w-]+/g)
-  if (missing !== null) return `missing ${formatList(missing.map((each) => `--${each}`))}`
+  if (missing !== null) return `missing ${formatList(missing.map((flagName) => `--${flagName}`))}`
   const clash = /(--[\w-]+).* cannot also be provided when using (--[\w-]+)/.exec(message)
   if (clash !== null) return `${clash[2]} can't be used with ${clash[1]}`
-  const needed = /must be provided when using (--[\w-]+): ([\w, -]+)/.exec(message)
-  return needed === null ? 'a flag is missing or wrong' : `${needed[1]} needs ${needed[2]}`
+  const dependency = /must be provided when using (--[\w-]+): ([\w, -]+)/.exec(message)
+  return dependency === null
+    ? 'a flag is missing or wrong'
+    : `${dependency[1]} needs ${dependency[2]}`
 }
 
 /**
  * Describes an unknown flag, and suggests a similar one. To avoid showing a password, it quotes the
  * flag only if it's a single character or lowercase words, and never quotes the value.
  */
-function describeUnknownFlag(message: string, known: readonly string[]): string {
+function describeUnknownFlag(message: string, flagNames: readonly string[]): string {
   const typed = /: (--[a-z-]+|-\w)(?=[\s,=]|$)/.exec(message)?.[1]
-  const similar = mostSimilar(/--?([\w-]+)/.exec(message)?.[1] ?? '', [...known, 'json'])
-  const fault = typed === undefined ? 'unknown flag' : `unknown flag ${typed}`
-  return similar === undefined ? fault : `${fault}; did you mean --${similar}?`
+  const similar = mostSimilar(/--?([\w-]+)/.exec(message)?.[1] ?? '', [...flagNames, 'json'])
+  const headline = typed === undefined ? 'unknown flag' : `unknown flag ${typed}`
+  return similar === undefined ? headline : `${headline}; did you mean --${similar}?`
 }
 
 /**
@@ -159,30 +165,36 @@ export function unknownCommandError(
   const typed = isTopic && /^\w/.test(second) ? [first, second] : [first]
   const last = typed.at(-1) ?? ''
   const words = [...names.flatMap((name) => name.split(' ')), ...SYNONYMS.keys()]
-  const shown = families.includes(last) || isSafeToShow(last, words) ? ` "${typed.join(' ')}"` : ''
+  const quotedCommand =
+    families.includes(last) || isSafeToShow(last, words) ? ` "${typed.join(' ')}"` : ''
 
   const family = families.includes(second) ? ` ${second}` : ''
-  const meant = guessCommand(first, family || second.startsWith('-') ? '' : second, names)
-  const step = helpStep('Try this instead:', meant.endsWith('--help') ? meant : meant + family)
-  return new LockstepError('USAGE', `unknown command${shown}`, step)
+  const suggestion = guessCommand(first, family || second.startsWith('-') ? '' : second, names)
+  const step = helpStep(
+    'Try this instead:',
+    suggestion.endsWith('--help') ? suggestion : suggestion + family,
+  )
+  return new LockstepError('USAGE', `unknown command${quotedCommand}`, step)
 }
 
-/** Returns the words after "lockstep" that a person has probably meant, or else those for the help. */
+/**
+ * Returns the words after "lockstep" that a person has probably meant, or else those for the help.
+ */
 function guessCommand(first: string, second: string, names: readonly string[]): string {
-  const both = `${first} ${second}`
-  const [synonym] = [both, first, second].flatMap(
+  const bothWords = `${first} ${second}`
+  const [synonym] = [bothWords, first, second].flatMap(
     (words) => SYNONYMS.get(words.toLowerCase()) ?? [],
   )
   if (synonym) return synonym
-  const inTopic = names.flatMap((name) =>
+  const subcommands = names.flatMap((name) =>
     name.startsWith(`${first} `) ? name.slice(first.length + 1) : [],
   )
-  if (inTopic.length === 0)
-    return closestMatches(both, names)[0] ?? mostSimilar(first, names) ?? '--help'
+  if (subcommands.length === 0)
+    return closestMatches(bothWords, names)[0] ?? mostSimilar(first, names) ?? '--help'
   if (first === 'rotate' && second === '') return 'rotate start'
   // In `rotate status`, the second word is a command of its own, and no misspelled `start`.
   if (names.includes(second)) return second
-  return `${first} ${mostSimilar(second, inTopic) ?? '--help'}`
+  return `${first} ${mostSimilar(second, subcommands) ?? '--help'}`
 }
 
 /** Finds the name with the closest spelling, or else the one with the most words in `typed`. */
@@ -191,14 +203,14 @@ function mostSimilar(typed: string, names: readonly string[]): string | undefine
     const words = name.split(/[ -]/)
     return words.filter((word) => word.length > 2 && typed.toLowerCase().includes(word)).length
   }
-  const sharing = names.filter(sharedWords).sort((a, b) => sharedWords(b) - sharedWords(a))
-  return closestMatches(typed, names)[0] ?? sharing[0]
+  const candidates = names.filter(sharedWords).sort((a, b) => sharedWords(b) - sharedWords(a))
+  return closestMatches(typed, names)[0] ?? candidates[0]
 }
 
 /**
  * Tells whether a typed word is safe to show. It must have only letters and hyphens, and either
  * resemble a known word or be shorter than seven characters, the minimum for an HSM password.
  */
-function isSafeToShow(word: string, known: readonly string[]): boolean {
-  return /^[a-z-]+$/i.test(word) && (word.length < 7 || closestMatches(word, known).length > 0)
+function isSafeToShow(word: string, knownWords: readonly string[]): boolean {
+  return /^[a-z-]+$/i.test(word) && (word.length < 7 || closestMatches(word, knownWords).length > 0)
 }

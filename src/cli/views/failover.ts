@@ -17,7 +17,7 @@ import { problemsOf } from './findings.js'
 import { formatKeyCounts } from './keys.js'
 
 /** Whether applications can use a Region, in words that follow its name. */
-const REMAINING: Record<Condition, Verdict> = {
+const CONDITION_VERDICTS: Record<Condition, Verdict> = {
   works: { tone: 'ok', text: 'works' },
   refuses: { tone: 'failed', text: 'refuses its password' },
   degraded: { tone: 'failed', text: 'refuses its password on some HSMs' },
@@ -28,7 +28,11 @@ const REMAINING: Record<Condition, Verdict> = {
   untried: { tone: 'unknown', text: "couldn't be verified" },
 }
 
-/** @param verbose whether to show each finding's remedy, and how to create a cluster that isn't needed */
+/**
+ * Returns the view of `dr failover`, which says where to send each family's traffic.
+ * @param verbose whether to show each finding's remedy, and how to create a cluster that isn't
+ *   needed
+ */
 export function failoverView(verbose = false): ResultView<FailoverResult> {
   return {
     verdict: verdictOnFailover,
@@ -43,8 +47,8 @@ export function failoverView(verbose = false): ResultView<FailoverResult> {
         .join(', '),
     ],
     problems({ findings, error, next }) {
-      const shown = findings.filter(({ code }) => code !== error?.code)
-      return [...(error ? [errorProblem(error)] : []), ...problemsOf(shown, next, verbose)]
+      const otherFindings = findings.filter(({ code }) => code !== error?.code)
+      return [...(error ? [errorProblem(error)] : []), ...problemsOf(otherFindings, next, verbose)]
     },
     firstSteps: ({ needsCluster, regions, findings, change }) => [
       ...(needsCluster || verbose ? regions.flatMap(({ create }) => create) : []),
@@ -57,7 +61,10 @@ export function failoverView(verbose = false): ResultView<FailoverResult> {
   }
 }
 
-/** @param verbose whether to show each finding's remedy */
+/**
+ * Returns the view of `dr failback`, with each family's returned Regions and copied keys.
+ * @param verbose whether to show each finding's remedy
+ */
 export function failbackView(verbose = false): ResultView<FailbackResult> {
   return {
     verdict: verdictOnFailback,
@@ -70,26 +77,29 @@ export function failbackView(verbose = false): ResultView<FailbackResult> {
   }
 }
 
-/** Says whether a family works in a Region. People move their traffic on this line. */
+/** Says whether a family works in a Region. People rely on this line to move their traffic. */
 export function verdictOnRemaining({ region, condition }: RemainingRegion): Verdict {
-  const { tone, text } = REMAINING[condition]
+  const { tone, text } = CONDITION_VERDICTS[condition]
   return { tone, text: `${region} ${text}` }
 }
 
 function verdictOnFailover(failovers: readonly FailoverResult[], count: number): Verdict {
-  const lost = formatList([...new Set(failovers.flatMap((one) => one.lost))])
+  const lost = formatList([...new Set(failovers.flatMap((failover) => failover.lost))])
   const from = lost && ` from ${lost}`
-  const hold = failovers.some(({ holdsJobs }) => holdsJobs)
+  const holdNote = failovers.some(({ holdsJobs }) => holdsJobs)
     ? '. Scheduled rotations are on hold.'
     : ''
-  const good = failovers.filter(({ outcome }) => outcome === 'done' || outcome === 'planned')
-  if (good.length < count)
-    return { tone: 'failed', text: `The failover${from} isn't complete${hold}` }
+  const successes = failovers.filter(({ outcome }) => outcome === 'done' || outcome === 'planned')
+  if (successes.length < count)
+    return { tone: 'failed', text: `The failover${from} isn't complete${holdNote}` }
   const verb = failovers.some(({ isDryRun }) => isDryRun) ? 'Would fail over' : 'Failed over'
-  return { tone: 'ok', text: verb + from + hold }
+  return { tone: 'ok', text: verb + from + holdNote }
 }
 
-/** Keys can't be compared with a lost Region, but those of a cluster that was cold are counted. */
+/**
+ * Returns a failover's cell about keys. Keys can't be compared with a lost Region, but those of a
+ * cluster that was cold are counted.
+ */
 function describeRemainingKeys({ regions }: FailoverResult): string {
   const working = regions.filter(({ works }) => works)
   const cells = working.map(({ region, findings, started, keys, backupAt }) => {
@@ -103,14 +113,14 @@ function describeRemainingKeys({ regions }: FailoverResult): string {
 
 function verdictOnFailback(failbacks: readonly FailbackResult[], count: number): Verdict {
   const ended = failbacks.filter(({ changed, error }) => changed && !error)
-  const needless = failbacks.filter(({ outcome }) => outcome === 'up-to-date')
-  if (needless.length === count)
+  const upToDate = failbacks.filter(({ outcome }) => outcome === 'up-to-date')
+  if (upToDate.length === count)
     return { tone: 'ok', text: 'There is no failover to end, so lockstep has checked nothing' }
-  if (ended.length + needless.length < count) {
+  if (ended.length + upToDate.length < count) {
     if (count > 1) return verdictOnBatch('Failed back', failbacks, count, ended)
     return { tone: 'failed', text: 'Paused the failback. Leave the traffic where it is.' }
   }
-  const returned = formatList([...new Set(ended.flatMap((one) => one.returned))])
+  const returned = formatList([...new Set(ended.flatMap((failback) => failback.returned))])
   const text = `Failed back${returned && ` to ${returned}`}`
   if (ended.some(({ findings }) => readinessOf(findings) !== 'ready'))
     return { tone: 'warning', text: `${text}, with work left to do` }
@@ -134,6 +144,7 @@ function cellsOfFailback(failback: FailbackResult): Text[] {
   ]
 }
 
+/** Lists the Regions that have returned and work. Empty if there are none. */
 function listReturned({ regions, returned }: FailbackResult): string {
   return listWorkingRegions({ regions: regions.filter(({ region }) => returned.includes(region)) })
 }

@@ -38,31 +38,37 @@ export function problemsOf(
  * Lists the problems of families, worst first, and each only once. A problem that only some of them
  * have begins with their names.
  */
-export function listProblems<One extends { readonly family: string }>(
-  families: readonly One[],
-  problemsIn: (one: One) => readonly Marked[],
+export function listProblems<Result extends { readonly family: string }>(
+  families: readonly Result[],
+  problemsIn: (result: Result) => readonly Marked[],
 ): Marked[] {
-  const all = families.flatMap((one) =>
-    problemsIn(one).map((shown) => ({ family: one.family, shown })),
+  const entries = families.flatMap((result) =>
+    problemsIn(result).map((marked) => ({ family: result.family, marked })),
   )
-  const count = new Set(families.map(({ family }) => family)).size
-  const distinct = [...groupBy(all, ({ shown }) => JSON.stringify(shown)).values()].map((alike) => {
-    const { tone, text, details } = alike[0].shown
-    const names = [...new Set(alike.map(({ family }) => family))]
-    return new Marked(
-      tone,
-      names.length < count ? joinText([`${shortenList(names)}:`, text]) : text,
-      details,
-    )
-  })
+  const familyCount = new Set(families.map(({ family }) => family)).size
+  const distinct = [...groupBy(entries, ({ marked }) => JSON.stringify(marked)).values()].map(
+    (duplicates) => {
+      const { tone, text, details } = duplicates[0].marked
+      const names = [...new Set(duplicates.map(({ family }) => family))]
+      return new Marked(
+        tone,
+        names.length < familyCount ? joinText([`${shortenList(names)}:`, text]) : text,
+        details,
+      )
+    },
+  )
   return withoutRepeatedDetails(sortByTone(distinct))
 }
 
-/** Prints the details that neighboring problems share only once, below the last of them. */
+/** Returns the problems, with details that neighbors share kept only below the last of them. */
 export function withoutRepeatedDetails(problems: readonly Marked[]): Marked[] {
   return problems.map(
-    ({ tone, text, details }, at) =>
-      new Marked(tone, text, isDeepStrictEqual(details, problems[at + 1]?.details) ? [] : details),
+    ({ tone, text, details }, index) =>
+      new Marked(
+        tone,
+        text,
+        isDeepStrictEqual(details, problems[index + 1]?.details) ? [] : details,
+      ),
   )
 }
 

@@ -7,7 +7,7 @@ import type { HistoryReport } from '../../status/history-report.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs, Table } from '../render/blocks.js'
 
-const KINDS: Record<HistoryEntry['kind'], string> = {
+const KIND_LABELS: Record<HistoryEntry['kind'], string> = {
   adopt: 'adopted password',
   rotate: 'rotation',
   rollback: 'rollback',
@@ -15,7 +15,7 @@ const KINDS: Record<HistoryEntry['kind'], string> = {
   failback: 'failback to',
 }
 
-const LEFT_OUT: Record<HistoryReport['leftOut'][number]['state'], string> = {
+const LEFT_OUT_REASONS: Record<HistoryReport['leftOut'][number]['state'], string> = {
   lost: 'you have failed over from it',
   skipped: 'you skipped it',
   unknown: "it can't be read",
@@ -31,7 +31,11 @@ export function renderHistory(
 ): Block[] {
   const gaps = leftOut.map(
     ({ region, state, error }) =>
-      new Marked('warning', `${region} is left out, because ${LEFT_OUT[state]}`, error?.text.lines),
+      new Marked(
+        'warning',
+        `${region} is left out, because ${LEFT_OUT_REASONS[state]}`,
+        error?.text.lines,
+      ),
   )
   const title =
     history.length > 0 ? `History of ${family}` : `Found no rotation or failover of ${family}`
@@ -39,7 +43,8 @@ export function renderHistory(
 }
 
 /**
- * Returns a row for each entry. Its times are absolute even at a terminal, to compare them with logs.
+ * Returns a row for each entry. Its times are absolute even at a terminal, to compare them with
+ * logs.
  * @param inFull whether to show whole ARNs, and where a rotation's password came from
  */
 export function historyTable(history: readonly HistoryEntry[], inFull: boolean): Table {
@@ -54,13 +59,16 @@ export function historyTable(history: readonly HistoryEntry[], inFull: boolean):
 }
 
 function describeEntry({ kind, regions, isGiven }: HistoryEntry, inFull: boolean): string {
-  if (regions) return `${KINDS[kind]} ${formatList(regions)}`
+  if (regions) return `${KIND_LABELS[kind]} ${formatList(regions)}`
   if (inFull && kind === 'rotate' && isGiven !== undefined)
     return `rotation to a ${isGiven ? 'given' : 'generated'} password`
-  return KINDS[kind]
+  return KIND_LABELS[kind]
 }
 
-/** Returns the name of the caller's user or session, or of its role if a machine has named the session. */
+/**
+ * Returns the name of the caller's user or session, or of its role if a machine has named the
+ * session.
+ */
 export function shortCallerName(by: string): string {
   const path = parseArn(by.split(' as ')[0])?.resource.split('/') ?? []
   const [type, role, session = ''] = path

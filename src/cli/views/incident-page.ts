@@ -73,9 +73,9 @@ export function renderIncidentPage(record: IncidentRecord): string {
   const runs = runsOf(record)
   const families = resultsByFamily(runs)
   const names = namesOf(runs.flatMap((run) => run.families))
-  const troubles = listProblems(
+  const problems = listProblems(
     [...families.keys()].map((family) => ({ family })),
-    ({ family }) => troublesOf(family, runs),
+    ({ family }) => problemsOfFamily(family, runs),
   )
   const signatures = ['Reviewed by', 'Date', 'Signature'].map(
     (name): Fact => [name, '_'.repeat(24)],
@@ -86,7 +86,7 @@ export function renderIncidentPage(record: IncidentRecord): string {
     [
       toHtml([verdictHeading([...families.values()]), factsOf(runs)]),
       failoverSection(runs),
-      section('What needed attention', troubles),
+      section('What needed attention', problems),
       failbackSection([...families.values()].flat().filter(hasEndedOutage)),
       limitsSection(runs),
       section('Commands', runs.map(runDetails)),
@@ -98,19 +98,22 @@ export function renderIncidentPage(record: IncidentRecord): string {
   )
 }
 
-/** Says "recovered" only if a failback in this record has ended the outage of every family. */
+/**
+ * Returns the page's headline. It says "recovered" only if a failback in this record has ended the
+ * outage of every family.
+ */
 function verdictHeading(families: (readonly FamilyRecord[])[]): Headline {
   const lost = formatList([...new Set(families.flat().flatMap((result) => result.lost))])
   if (lost === '') return new Headline('warning', 'This record has no completed failover')
-  const open = families.filter((results) => !results.some(hasEndedOutage)).flat()
-  if (open.length > 0)
+  const stillFailedOver = families.filter((results) => !results.some(hasEndedOutage)).flat()
+  if (stillFailedOver.length > 0)
     return new Headline(
       'warning',
-      `This record has no completed failback of ${namesOf(open)} to ${lost}`,
+      `This record has no completed failback of ${namesOf(stillFailedOver)} to ${lost}`,
     )
-  const ends = families.flat().filter(hasEndedOutage)
-  const text = `${namesOf(ends)} recovered from the loss of ${lost}`
-  return ends.every(({ outcome }) => outcome === 'done')
+  const failbacks = families.flat().filter(hasEndedOutage)
+  const text = `${namesOf(failbacks)} recovered from the loss of ${lost}`
+  return failbacks.every(({ outcome }) => outcome === 'done')
     ? new Headline('ok', text)
     : new Headline('warning', `${text}, with work left to do`)
 }
@@ -119,27 +122,27 @@ function hasEndedOutage({ isOver, outcome }: FamilyRecord): boolean {
   return isOver && outcome !== 'up-to-date'
 }
 
-/** Lists a family's bad news in the order of the runs. A later run never removes any. */
-function troublesOf(family: string, runs: readonly RunRecord[]): Marked[] {
+/** Lists a family's problems in the order of the runs. A later run never removes any. */
+function problemsOfFamily(family: string, runs: readonly RunRecord[]): Marked[] {
   const sentences = runs.flatMap(({ command, families }, index) => {
-    const result = families.find((one) => one.family === family)
+    const result = families.find((record) => record.family === family)
     if (result === undefined) return []
     const { interrupted, keys, outcome } = result
     const run = `${command} (command ${index + 1})`
     const change = interrupted === 'rotate' ? 'rotation' : interrupted
     return [
       change && `A ${change} was interrupted.`,
-      ...[...groupBy(keys, ({ to, result }) => `${to} ${result}`).values()].map((alike) => {
-        const [{ to, result }] = alike
+      ...[...groupBy(keys, ({ to, result }) => `${to} ${result}`).values()].map((group) => {
+        const [{ to, result }] = group
         const labels = shortenList(
-          alike.map((key) => key.label || key.reference),
+          group.map((key) => key.label || key.reference),
           ', ',
           3,
         )
         if (result === 'shared')
-          return `The ${run} shared ${pluralize(alike.length, 'key')} on ${to}: ${labels}.`
-        const fate = result === 'copied' ? result : "didn't copy"
-        return `${to} lacked ${pluralize(alike.length, 'key')}, which the ${run} ${fate}: ${labels}.`
+          return `The ${run} shared ${pluralize(group.length, 'key')} on ${to}: ${labels}.`
+        const verb = result === 'copied' ? result : "didn't copy"
+        return `${to} lacked ${pluralize(group.length, 'key')}, which the ${run} ${verb}: ${labels}.`
       }),
       !hasSucceeded(outcome) && `The ${run} ${OUTCOMES[outcome].text}${causeOf(result)}.`,
     ]
@@ -158,26 +161,27 @@ function causeOf({ error, findings, regions }: FamilyRecord): string {
 
 /** Shows what the failovers have seen of each Region, in one table for all families. */
 function failoverSection(runs: readonly RunRecord[]): Content {
-  const sightings = runs
+  const observations = runs
     .flatMap(({ command, families }) => (command === 'failover' ? families : []))
     .flatMap(({ family, regions }) => regions.map((region) => ({ family, ...region })))
-  const rows = [...groupBy(sightings, ({ family, region }) => `${family} ${region}`).values()].map(
-    (seen) => {
-      // AWS makes a new backup when a cold cluster starts, so only the first run shows the right one.
-      const [{ family, region, wasCold, backupAt, backupAgeSeconds }] = seen
-      // A Region counts as recovered from the first run after which it has kept working.
-      const recovered = seen[seen.findLastIndex(({ works }) => !works) + 1]
-      return [
-        paint('heading', family),
-        region,
-        resultOf(seen.at(-1) ?? seen[0]),
-        recovered ? formatSeconds(recovered.secondsUntilWorking) : '-',
-        wasCold && backupAt
-          ? `${formatSeconds(backupAgeSeconds)} old, from ${formatMinute(backupAt)}`
-          : '-',
-      ]
-    },
-  )
+  const rows = [
+    ...groupBy(observations, ({ family, region }) => `${family} ${region}`).values(),
+  ].map((history) => {
+    // AWS makes a new backup when a cold cluster starts, so only the first run shows the right
+    // one.
+    const [{ family, region, wasCold, backupAt, backupAgeSeconds }] = history
+    // A Region counts as recovered from the first run after which it has kept working.
+    const recovered = history[history.findLastIndex(({ works }) => !works) + 1]
+    return [
+      paint('heading', family),
+      region,
+      regionResultCell(history.at(-1) ?? history[0]),
+      recovered ? formatSeconds(recovered.secondsUntilWorking) : '-',
+      wasCold && backupAt
+        ? `${formatSeconds(backupAgeSeconds)} old, from ${formatMinute(backupAt)}`
+        : '-',
+    ]
+  })
   const head = ['Family', 'Region', 'Result', 'Recovery time', 'Backup, if it was cold']
   return section('Failover', [new Table(head, rows)])
 }
@@ -192,10 +196,10 @@ function failbackSection(failbacks: readonly FamilyRecord[]): Content {
   return section('Failback', [new Table(['Family', 'Works in'], rows)])
 }
 
-/** Says what the results don't rest on. */
+/** Lists what the runs haven't checked. */
 function limitsSection(runs: readonly RunRecord[]): Content {
   const results = runs.flatMap(({ command, families }) =>
-    families.map((one) => ({ command, ...one })),
+    families.map((record) => ({ command, ...record })),
   )
   const notes = listProblems(results, ({ command, findings }) =>
     findings
@@ -236,19 +240,19 @@ ${toHtml(details)}</details>\n`
 
 /** Lists who started these runs, when and why. */
 function factsOf(runs: readonly RunRecord[]): Facts {
-  function all(key: 'reason' | 'skipped' | 'by' | 'accounts' | 'host'): string {
+  function listDistinct(key: 'reason' | 'skipped' | 'by' | 'accounts' | 'host'): string {
     return [...new Set(runs.flatMap((run) => run[key] ?? []))].join(', ')
   }
   // A command that had nothing to do must not make the outage look longer.
   const last = runs.findLast(({ outcome }) => outcome !== 'up-to-date') ?? runs.at(-1)
   return new Facts(
-    ['Reason', all('reason') || 'none given'],
-    ['Skipped', all('skipped')],
+    ['Reason', listDistinct('reason') || 'none given'],
+    ['Skipped', listDistinct('skipped')],
     ['Started (UTC)', formatSecond(runs[0]?.startedAt ?? '')],
     ['Ended (UTC)', formatSecond(last?.endedAt ?? '')],
-    ['Run by', all('by') || "not known, since AWS didn't answer"],
-    ['Account', all('accounts')],
-    ['Host', all('host')],
+    ['Run by', listDistinct('by') || "not known, since AWS didn't answer"],
+    ['Account', listDistinct('accounts')],
+    ['Host', listDistinct('host')],
   )
 }
 
@@ -261,7 +265,7 @@ function headlineOf({ message }: { readonly message: string }): string {
   return Message.fromJSON(message).headline
 }
 
-function resultOf({ works, hsms }: RegionRecord): Text {
+function regionResultCell({ works, hsms }: RegionRecord): Text {
   if (works !== null) return works ? paint('ok', 'works') : paint('failed', "doesn't work")
   return hsms === 0 ? 'cold, not started' : paint('unknown', 'not known')
 }

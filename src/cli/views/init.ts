@@ -31,15 +31,17 @@ export function renderMissingSecrets(family: string, missing: readonly ListedSec
   const rows = missing.map(({ region, account, name, key }) => {
     return [region, account ?? 'not known', name, PURPOSES[key]]
   })
-  const unread = new Set(missing.filter(({ key }) => key === 'secret').map(({ name }) => name))
-  const warning = `No application reads the new secret ${shortenList([...unread])} yet. Applications that get their password elsewhere can't log in after a rotation.`
+  const appSecretNames = new Set(
+    missing.filter(({ key }) => key === 'secret').map(({ name }) => name),
+  )
+  const warning = `No application reads the new secret ${shortenList([...appSecretNames])} yet. Applications that get their password elsewhere can't log in after a rotation.`
   return paragraphs(
     new Headline(
       null,
       `Create ${pluralize(missing.length, 'secret')} of ${family} in Secrets Manager`,
     ),
     new Table(['Region', 'Account', 'Secret', 'For'], rows),
-    unread.size > 0 && problem('warning', warning),
+    appSecretNames.size > 0 && problem('warning', warning),
   )
 }
 
@@ -54,9 +56,9 @@ export function renderAdminOffer({ name, regions, cluster }: AdminPasswordOffer)
 export function renderPreparedSecrets(family: string, prepared: PreparedSecrets): Block[] {
   const { created, filled, errors, next } = prepared
   const lines = [
-    ...placesOf(created).map((place) => new Headline('ok', `Created ${place}`)),
-    ...placesOf(filled).map(
-      (place) => new Headline('ok', `Stored the admin's password in ${place}`),
+    ...describeLocations(created).map((location) => new Headline('ok', `Created ${location}`)),
+    ...describeLocations(filled).map(
+      (location) => new Headline('ok', `Stored the admin's password in ${location}`),
     ),
     ...errors.map((error) =>
       error.code === 'INTERRUPTED' ? 'Canceled.' : renderSecretError(error),
@@ -67,13 +69,16 @@ export function renderPreparedSecrets(family: string, prepared: PreparedSecrets)
 }
 
 /** Returns a phrase for each name, such as `hsm/app in us-east-1 and eu-west-1`. */
-function placesOf(secrets: PreparedSecrets['filled']): string[] {
+function describeLocations(secrets: PreparedSecrets['filled']): string[] {
   return [...groupBy(secrets, ({ name }) => name)].map(
-    ([name, same]) => `${name} in ${formatList(same.map(({ region }) => region))}`,
+    ([name, copies]) => `${name} in ${formatList(copies.map(({ region }) => region))}`,
   )
 }
 
-/** Leaves out a remedy that has a command, since the screen ends with the only one. */
+/**
+ * Renders an error as a problem. A remedy with a command is left out, since the screen's only
+ * command is its next step.
+ */
 function renderSecretError({ text, remedy }: LockstepError): Block {
   return problem('failed', text, remedy?.command ? null : remedy)
 }

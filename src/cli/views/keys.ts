@@ -15,38 +15,44 @@ import { errorProblem } from './errors.js'
 import { problemsOf } from './findings.js'
 import { accountFact } from './plan.js'
 
-const NOT_UNIQUE = "These labels wouldn't be unique there, so applications may find the wrong key"
-const COMES_BACK = 'If a key was deleted on purpose, it comes back, unless --except names it'
+const DUPLICATE_LABEL_WARNING =
+  "These labels wouldn't be unique there, so applications may find the wrong key"
+const DELETED_KEY_WARNING =
+  'If a key was deleted on purpose, it comes back, unless --except names it'
 
 /** Renders the plans of all families, with every key. */
 export function renderKeyPlan(plans: readonly KeySyncResult[]): Block[] {
   const lists = plans.flatMap(({ family, keys }) => {
-    const groups = groupBy(keys, (key) => `${routeOf(key)} ${key.reason} ${key.repeatsLabel}`)
-    return [...groups.values()].map((alike) => {
-      const [first] = alike
+    const groups = groupBy(
+      keys,
+      (key) => `${describeDirection(key)} ${key.reason} ${key.repeatsLabel}`,
+    )
+    return [...groups.values()].map((group) => {
+      const [first] = group
       const action = first.shareWith === null ? 'Copy' : 'Share'
       const title = first.reason === null ? action : 'Hold back'
       return [
-        new Headline(null, `${title} ${pluralize(alike.length, 'key')} of ${family}`),
-        routeOf(first),
-        ...warnings(first.reason ?? (first.repeatsLabel && NOT_UNIQUE)),
-        new Table(['Label', 'Class', 'Reference', 'Owner', 'Shared with'], alike.map(cellsOfKey)),
+        new Headline(null, `${title} ${pluralize(group.length, 'key')} of ${family}`),
+        describeDirection(first),
+        ...warnings(first.reason ?? (first.repeatsLabel && DUPLICATE_LABEL_WARNING)),
+        new Table(['Label', 'Class', 'Reference', 'Owner', 'Shared with'], group.map(cellsOfKey)),
       ]
     })
   })
   const hasCopies = plans.some(({ keys }) => keys.some(({ shareWith }) => shareWith === null))
   return paragraphs(...lists, [
     new Facts(plans.some(({ simulated }) => simulated) && accountFact(true, [])),
-    ...warnings(hasCopies && COMES_BACK),
+    ...warnings(hasCopies && DELETED_KEY_WARNING),
   ])
 }
 
 /** Says what the plans would do, such as `Copy 40 keys to us-east-1`. It's also their question. */
 export function keyPlanHeadline(plans: readonly KeySyncResult[]): string {
   const planned = plans.flatMap(({ keys }) => keys).filter(({ result }) => result === 'planned')
-  return describeSums(planned, 'copy', 'share')
+  return describeTotals(planned, 'copy', 'share')
 }
 
+/** The view of `keys sync`, which has one verdict for each family. */
 export const KEYS_VIEW: ResultView<KeySyncResult> = {
   verdict: (results, count) =>
     count > 1 ? verdictOnBatch('Synced the keys of', results, count) : verdictOnSync(results[0]),
@@ -60,7 +66,7 @@ export const KEYS_VIEW: ResultView<KeySyncResult> = {
 }
 
 function verdictOnSync({ outcome, from, to, keys }: KeySyncResult): Verdict {
-  const arrived = describeSums(keys.filter(isKeySynced), 'copied', 'shared')
+  const arrived = describeTotals(keys.filter(isKeySynced), 'copied', 'shared')
   if (outcome !== 'done')
     return {
       tone: 'failed',
@@ -77,24 +83,24 @@ function verdictOnSync({ outcome, from, to, keys }: KeySyncResult): Verdict {
   }
 }
 
-/** Writes `40 keys to us-east-1, 1 key to eu-west-1`. */
+/** Counts keys by their destination, such as `40 keys to us-east-1, 1 key to eu-west-1`. */
 export function formatKeyCounts(keys: readonly SyncedKey[]): string {
   return [...groupBy(keys, ({ region }) => region)]
-    .map(([region, alike]) => `${pluralize(alike.length, 'key')} to ${region}`)
+    .map(([region, group]) => `${pluralize(group.length, 'key')} to ${region}`)
     .join(', ')
 }
 
-/** Writes `Copy 40 keys to us-east-1, and share 2 keys`. */
-function describeSums(keys: readonly SyncedKey[], copy: string, share: string): string {
+/** Sums up copies and shares, such as `Copy 40 keys to us-east-1, and share 2 keys`. */
+function describeTotals(keys: readonly SyncedKey[], copyVerb: string, shareVerb: string): string {
   const copies = keys.filter(({ shareWith }) => shareWith === null)
-  const sums = [
-    copies.length > 0 && `${copy} ${formatKeyCounts(copies)}`,
-    copies.length < keys.length && `${share} ${pluralize(keys.length - copies.length, 'key')}`,
+  const totals = [
+    copies.length > 0 && `${copyVerb} ${formatKeyCounts(copies)}`,
+    copies.length < keys.length && `${shareVerb} ${pluralize(keys.length - copies.length, 'key')}`,
   ]
-  return capitalize(sums.filter(Boolean).join(', and '))
+  return capitalize(totals.filter(Boolean).join(', and '))
 }
 
-function routeOf({ from, to, shareWith }: SyncedKey): string {
+function describeDirection({ from, to, shareWith }: SyncedKey): string {
   return shareWith === null ? `from ${from} to ${to}` : `with ${shareWith} on ${to}`
 }
 

@@ -2,7 +2,10 @@ import { Marked } from 'marked'
 import { formatList } from '../../core/text/format.js'
 import { codeBlock, Markup, markup, renderPage } from '../render/html.js'
 
-/** A runbook has no HTML of its own, so whatever looks like HTML is shown as text. */
+/**
+ * Converts Markdown to HTML. A runbook has no HTML of its own, so whatever looks like HTML is shown
+ * as text.
+ */
 const converter = new Marked({
   renderer: { html: ({ text }) => markup`${text}`.text, code: ({ text }) => codeBlock(text).text },
 })

@@ -35,7 +35,7 @@ const AFTER_SIMULATOR = {
 export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): Block[] {
   const { hsmTests, secretTests } = plan
   const clusters = plan.clusters.map(
-    (one) => formatCluster(one) + (one.nameTag ? ` (${one.nameTag})` : ''),
+    (cluster) => formatCluster(cluster) + (cluster.nameTag ? ` (${cluster.nameTag})` : ''),
   )
   const regions = plan.regions.map(({ region }) => region)
   const manualSteps = isUnattended ? [] : hsmTests.flatMap(({ manualStep }) => manualStep ?? [])
@@ -64,7 +64,10 @@ export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): B
   )
 }
 
-/** Says what a person has to do for a test. Nobody should change a real firewall for the simulator. */
+/**
+ * Says what a person has to do for a test. On the simulator, it shows the matching fault instead,
+ * so that nobody changes a real firewall.
+ */
 export function renderManualStep(step: ManualStep, { simulated }: SelftestPlan): Block[] {
   if (!simulated || !step.fault) return stepLines(step)
   return ['In another terminal, run this:', `  lockstep-sim fault --dir sim ${step.fault}`]
@@ -86,7 +89,7 @@ export function renderSelftest(
     COMMAND_GROUPS[group],
     paint(SAFETY_TONES[safety], safety),
   ])
-  const skipped = groupBy(
+  const skippedByReason = groupBy(
     tests.filter((test) => test.outcome === 'skipped'),
     ({ reason }) => reason,
   )
@@ -94,9 +97,9 @@ export function renderSelftest(
     headlineOf(result, plan.simulated ? ' on the simulator' : ''),
     new Table(['Commands', 'Verdict'], rows),
     [
-      ...tests.flatMap(explain),
-      ...[...skipped].map(([reason, alike]) =>
-        problem('unknown', `Skipped ${shortenList(alike.map(({ id }) => id))}, because ${reason}.`),
+      ...tests.flatMap(explainFailure),
+      ...[...skippedByReason].map(([reason, group]) =>
+        problem('unknown', `Skipped ${shortenList(group.map(({ id }) => id))}, because ${reason}.`),
       ),
       ...cleanUpErrors.map(({ text }) => problem('failed', text)),
     ],
@@ -111,16 +114,16 @@ export function renderSelftest(
 
 function headlineOf({ tests, canceled, cleanUpErrors }: SelftestResult, where: string): Headline {
   const byOutcome = groupBy(tests, ({ outcome }) => outcome)
-  const all = pluralize(tests.length, 'test')
+  const total = pluralize(tests.length, 'test')
   const failed = byOutcome.get('failed')?.length
-  if (failed) return new Headline('failed', `${failed} of ${all} failed${where}`)
+  if (failed) return new Headline('failed', `${failed} of ${total} failed${where}`)
   const passed = byOutcome.get('passed')?.length ?? 0
-  const text = `${canceled ? 'Canceled after ' : ''}${passed} of ${all} passed${where}`
+  const text = `${canceled ? 'Canceled after ' : ''}${passed} of ${total} passed${where}`
   if (cleanUpErrors.length > 0) return new Headline('warning', `${text}, but you have to clean up`)
   return new Headline(passed === tests.length ? 'ok' : 'unknown', text)
 }
 
-function explain(test: TestResult): Block[] {
+function explainFailure(test: TestResult): Block[] {
   if (!('error' in test)) return []
   const { id, outcome, otherwise, error } = test
   if (outcome === 'inconclusive')

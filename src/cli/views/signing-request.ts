@@ -4,7 +4,10 @@ import { requestCodeOf, type SigningRequest } from '../../hsm/approvals/request-
 import type { Block } from '../render/blocks.js'
 import { joinText, paint } from '../render/style.js'
 
-/** Anyone who can write the approver's folder can write a purpose, so it mustn't fill the screen. */
+/**
+ * The most characters of a purpose that are shown. Anyone who can write the approver's folder can
+ * write a purpose, so it mustn't fill the screen.
+ */
 const MAX_PURPOSE_LENGTH = 1000
 
 const EFFECTS = {

@@ -36,48 +36,56 @@ export const DELIBERATE_PAUSES: readonly string[] = [
   'PAUSE_REQUESTED',
 ] satisfies ErrorCode[]
 
-/** Renders the Regions of all families in one table. `verbose` adds their clusters, and names a killed run. */
+/**
+ * Renders the Regions of all families in one table. `verbose` adds their clusters, and names a
+ * killed run.
+ */
 export function renderStatus(families: readonly StatusWithStep[], verbose = false): Block[] {
-  const only = families.length === 1 ? families[0] : undefined
+  const onlyFamily = families.length === 1 ? families[0] : undefined
   const isAnyStopped = families.some(({ regions }) => regions.some(({ stopped }) => stopped))
   const rows = families.flatMap((status) =>
-    status.regions.map((region, at) => [
-      only || at > 0 ? '' : status.family,
+    status.regions.map((region, index) => [
+      onlyFamily || index > 0 ? '' : status.family,
       region.region,
       verbose ? region.clusters.map(({ clusterId }) => clusterId).join(' ') : '',
       ...cellsOfRegion(region, status, isAnyStopped),
     ]),
   )
-  const [verdict, ...others] = verdictsOn(byUrgency(families).reverse())
+  const [verdict, ...otherVerdicts] = verdictsOn(byUrgency(families).reverse())
   return paragraphs(
     new Headline(verdict.tone, verdict.text),
     new Table(
       ['Family', 'Region', 'Cluster', 'HSMs', 'Password', 'Verified', 'Applications'],
       rows,
     ),
-    only?.passwordSince && only.state === 'current' && !only.outage
+    onlyFamily?.passwordSince && onlyFamily.state === 'current' && !onlyFamily.outage
       ? describePasswordAge({
-          createdAt: only.passwordSince,
-          dueAt: wasRolledBack(only) ? null : only.dueAt,
+          createdAt: onlyFamily.passwordSince,
+          dueAt: wasRolledBack(onlyFamily) ? null : onlyFamily.dueAt,
         })
       : false,
     [
-      ...others.map(({ tone, text }) => problem(tone, text)),
+      ...otherVerdicts.map(({ tone, text }) => problem(tone, text)),
       ...listProblems(families, (status) => problemsOfStatus(status, verbose)),
     ],
     renderSteps(lastStep(byUrgency(families))),
   )
 }
 
-/** Returns the verdict, and then what else needs attention. Only a Region that may be down comes before a failover. */
+/**
+ * Returns the verdict, and then what else needs attention. Only a Region that may be down comes
+ * before a failover.
+ */
 function verdictsOn(families: readonly Status[]): [Verdict, ...Verdict[]] {
-  const all = families.flatMap((status) => findWorstProblem(status) ?? [])
+  const verdicts = families.flatMap((status) => findWorstProblem(status) ?? [])
   const failedOver = families.filter(({ outage }) => outage)
   if (failedOver.length > 0) {
-    const hold = failedOver.some(({ dueAt }) => dueAt) ? '. Scheduled rotations are on hold.' : ''
-    all.unshift({ tone: 'warning', text: `${subjectOf(failedOver)} failed over${hold}` })
+    const holdNote = failedOver.some(({ dueAt }) => dueAt)
+      ? '. Scheduled rotations are on hold.'
+      : ''
+    verdicts.unshift({ tone: 'warning', text: `${subjectOf(failedOver)} failed over${holdNote}` })
   }
-  const [worst, ...others] = sortByTone(distinctBy(all, ({ text }) => text))
+  const [worst, ...others] = sortByTone(distinctBy(verdicts, ({ text }) => text))
   return [worst ?? { tone: 'ok', text: `${subjectOf(families)} up to date` }, ...others]
 }
 
@@ -97,24 +105,24 @@ export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[]
 /** Returns the most serious thing that the states show, other than a failover. */
 export function findWorstProblem(status: Status): Verdict | null {
   const { family, state, regions, desired, unfinished } = status
-  function where(matches: (region: RegionStatus) => unknown): string {
+  function listRegions(matches: (region: RegionStatus) => unknown): string {
     return formatList(regions.filter(matches).map(({ region }) => region))
   }
   const warning = (text: string): Verdict => ({ tone: 'warning', text })
 
-  const worst = where((region) => region.state === state)
-  const stopped = where((region) => region.stopped)
+  const worst = listRegions((region) => region.state === state)
+  const stopped = listRegions((region) => region.stopped)
   const change = `The ${CHANGE_NAMES[unfinished ?? 'repair']} of ${family} ${describeRun(regions)}`
   if (stopped) return { tone: 'failed', text: `${change}, and ${stopped} may be down` }
   if (state === 'unknown') return { tone: 'unknown', text: `Can't read the status in ${worst}` }
-  const refusing = where(({ condition }) => isRefusing(condition))
+  const refusing = listRegions(({ condition }) => isRefusing(condition))
   if (refusing) return { tone: 'failed', text: `A login of ${family} was refused in ${refusing}` }
   if (unfinished) return warning(change)
   if (state === 'behind') return warning(`${family} is out of sync in ${worst}`)
-  const withBadSecret = where(({ secretErrors }) => secretErrors.length > 0)
+  const withBadSecret = listRegions(({ secretErrors }) => secretErrors.length > 0)
   if (withBadSecret) return warning(`A secret of ${family} needs attention in ${withBadSecret}`)
   if (desired === null) return warning(`lockstep hasn't rotated ${family} yet`)
-  const skipped = where((region) => region.state === 'skipped')
+  const skipped = listRegions((region) => region.state === 'skipped')
   if (skipped) return warning(`${family} is up to date in ${worst}, but you skipped ${skipped}`)
   const clusters = regions.flatMap((region) => region.clusters)
   if (clusters.some(({ joined }) => joined.length > 0))
@@ -162,7 +170,10 @@ export function describePasswordAge({
   return joinText(['The password is from ', timeText(createdAt), ...due, '.'], '')
 }
 
-/** @param isAnyStopped whether the column about applications takes the place of the times */
+/**
+ * Returns a Region's cells for the columns from "HSMs" to "Applications".
+ * @param isAnyStopped whether the column about applications takes the place of the times
+ */
 function cellsOfRegion(region: RegionStatus, status: Status, isAnyStopped: boolean): Text[] {
   const { state, clusters, stopped } = region
   const isRead = !['lost', 'skipped', 'unknown'].includes(state)
@@ -187,13 +198,13 @@ export function passwordCell({ state, clusters, condition }: RegionStatus, statu
       if (isRefusing(condition) && refused.length > 0) return paint('failed', 'refused')
       if (verified === null)
         return state === 'pending' ? 'not changed' : paint('unknown', 'unknown')
-      const name = nameOf(verified.generation, status)
+      const name = generationLabel(verified.generation, status)
       return state === 'behind' ? paint('warning', name) : name
     })
   return cells.length > 0 ? joinText(distinctBy(cells, String), ', ') : '-'
 }
 
-/** Returns what the table doesn't show. */
+/** Returns the lines below the table: errors, the outage, warnings, and who approved the change. */
 export function problemsOfStatus(status: Status, verbose = false): Marked[] {
   const { regions, outage } = status
   const errors = regions.flatMap(({ error, secretErrors }) => error ?? secretErrors)
@@ -210,13 +221,13 @@ export function problemsOfStatus(status: Status, verbose = false): Marked[] {
 }
 
 function warningsOn(
-  one: RegionStatus,
+  regionStatus: RegionStatus,
   { unfinished, desired }: Status,
   verbose: boolean,
 ): Marked[] {
-  const { region, published, pausedBy, inUse, killed, clusters } = one
+  const { region, published, pausedBy, inUse, killed, clusters } = regionStatus
   const hasFailed = pausedBy !== null && !DELIBERATE_PAUSES.includes(pausedBy)
-  const joined = clusters.flatMap((cluster) => cluster.joined)
+  const addedHsms = clusters.flatMap((cluster) => cluster.joined)
   return warnings(
     inUse && new Message('In use by this run:', new Quotation(inUse.holder)),
     killed &&
@@ -226,12 +237,12 @@ function warningsOn(
     published === 'other' &&
       desired &&
       `The secret in ${region} has a password that lockstep didn't set`,
-    joined.length > 0 && `AWS added ${formatList(joined)} in ${region}`,
+    addedHsms.length > 0 && `AWS added ${formatList(addedHsms)} in ${region}`,
   )
 }
 
 /** Names a generation for people, by comparing it with the one that the family should have. */
-function nameOf({ id, createdAt }: GenerationStatus, { desired }: Status): string {
+function generationLabel({ id, createdAt }: GenerationStatus, { desired }: Status): string {
   if (desired === null || id === desired.id) return desired?.name ?? 'current'
   return createdAt <= desired.createdAt ? 'previous' : 'new'
 }

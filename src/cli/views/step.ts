@@ -14,16 +14,20 @@ export interface FamilyStep {
   readonly next: Step | null
 }
 
-/** Renders steps that are all to be taken, each only once: the first after "Next:", the others after "And:". */
+/**
+ * Renders steps that are all to be taken, each only once: the first after "Next:", the others after
+ * "And:".
+ */
 export function renderSteps(...steps: (Step | null | undefined)[]): Block[] {
-  const given = steps.flatMap((step) => step ?? [])
-  return distinctBy(given, (step) => JSON.stringify(step)).flatMap((step, at) =>
-    renderStep(at === 0 ? 'Next:' : 'And:', step),
+  const presentSteps = steps.flatMap((step) => step ?? [])
+  return distinctBy(presentSteps, (step) => JSON.stringify(step)).flatMap((step, index) =>
+    renderStep(index === 0 ? 'Next:' : 'And:', step),
   )
 }
 
 function renderStep(label: string, { instruction, command, alternative }: Step): Block[] {
-  // A single sentence needs no second colon. After several, the colon shows which one the command is for.
+  // A single sentence needs no second colon. After several, the colon shows which one the command
+  // is for.
   const text = instruction.includes('. ') ? instruction : instruction.replace(/:$/, '')
   return [
     joinText([paint('heading', label), uncapitalize(text)]),
@@ -32,11 +36,15 @@ function renderStep(label: string, { instruction, command, alternative }: Step):
   ]
 }
 
-/** Returns the one step with which a screen about families ends: that of the last one that has a step. */
+/**
+ * Returns the one step with which a screen about families ends: that of the last one that has a
+ * step.
+ */
 export function lastStep(families: readonly FamilyStep[]): Step | null {
   const { family, next: last } = families.findLast(({ next }) => next !== null) ?? {}
   if (!family || !last) return null
-  // With `--all`, this `--lost` would replace the longer list of a family that has lost more Regions.
+  // With `--all`, this `--lost` would replace the longer list of a family that has lost more
+  // Regions.
   const lostLists = new Set(families.flatMap(({ next }) => lostOf(next) ?? []))
   if (lostLists.size > 1 && lostOf(last) && last.command instanceof LockstepCommand) {
     const { name, flags } = last.command

@@ -13,7 +13,7 @@ import { describeUser, formatHsmName, targetTitle } from './users.js'
 const NO_ROLLBACK = "The password that is overwritten is lost, and you can't roll back"
 const NOT_KNOWN = paint('unknown', 'password not known')
 const MAY_DIFFER = paint('unknown', 'password not known, and its HSMs may now have different ones')
-const PASSED_OVER = paint('warning', 'left out: the user is missing')
+const LEFT_OUT = paint('warning', 'left out: the user is missing')
 
 /** Renders what a sync will do to each target. */
 export function renderSyncPlan(plan: UserPlan): Block[] {
@@ -40,8 +40,8 @@ export function renderSyncPlan(plan: UserPlan): Block[] {
 }
 
 /**
- * Renders the result of a sync. For an existing user it says only "success reported", because the user
- * is listed the same whether or not its password was copied.
+ * Renders the result of a sync. For an existing user it says only "success reported", because the
+ * user is listed the same whether or not its password was copied.
  */
 export function renderSyncResult({ plan, sent, error }: UserResult): Block[] {
   return paragraphs(
@@ -65,7 +65,7 @@ export function renderPasswordPlan(plan: UserPlan): Block[] {
   return paragraphs(
     new Headline(null, `Set the password of ${plan.user.name} on ${countWritten(plan)}`),
     targetTable(plan, 'What', ({ action }) =>
-      action === 'keep' ? PASSED_OVER : 'overwrite the password',
+      action === 'keep' ? LEFT_OUT : 'overwrite the password',
     ),
     renderFacts(plan),
   )
@@ -89,18 +89,18 @@ export function renderPasswordResult({ plan, sent, error }: UserResult): Block[]
         const result = sent[target.id]
         if (result === 'unknown' && hasSeveralHsms(target)) return MAY_DIFFER
         if (result) return texts[result]
-        return action === 'keep' ? PASSED_OVER : 'not sent'
+        return action === 'keep' ? LEFT_OUT : 'not sent'
       }),
   )
 }
 
-function renderFacts(plan: UserPlan, ...first: Fact[]): Block[] {
+function renderFacts(plan: UserPlan, ...leadingFacts: Fact[]): Block[] {
   const { command, to, serverIds, clientConfig, account, simulated, notes } = plan
   const hasServerIds = Object.values(serverIds).some((serverId) => serverId !== null)
   const overwrites = to.some(({ action }) => action === 'overwrite')
   return paragraphs(
     new Facts(
-      ...first,
+      ...leadingFacts,
       ['Command', command],
       hasServerIds && ['Server IDs', `as in ${clientConfig}`],
       !plan.hasSettings && ['Not checked', 'whether lockstep rotates this user (no lockstep.yaml)'],
@@ -117,12 +117,12 @@ function countWritten(plan: UserPlan): string {
 function targetTable(
   { to, serverIds }: UserPlan,
   title: string,
-  describe: (one: UserPlan['to'][number]) => Text,
+  describe: (entry: UserPlan['to'][number]) => Text,
 ): Table {
-  const rows = to.map((one) => [
-    one.target.region,
-    formatHsmName(one.target.id, serverIds[one.target.id]),
-    describe(one),
+  const rows = to.map((entry) => [
+    entry.target.region,
+    formatHsmName(entry.target.id, serverIds[entry.target.id]),
+    describe(entry),
   ])
   return new Table(['Region', targetTitle(to.map(({ target }) => target)), title], rows)
 }

@@ -37,7 +37,9 @@ const OUTCOMES: Record<LoginOutcome, Text> = {
 
 type Listings = UserReport['listings']
 
-/** Renders a row for each user and a column for each cluster. HSMs that disagree are named below. */
+/**
+ * Renders a row for each user and a column for each cluster. HSMs that disagree are named below.
+ */
 export function renderUsers(report: UserReport): Block[] {
   const { listings, errors, steps } = report
   const clusters = [...groupBy(listings, ({ clusterId }) => clusterId).values()]
@@ -45,9 +47,9 @@ export function renderUsers(report: UserReport): Block[] {
   const titles = clusters.map(([{ region, clusterId }]) => (sharesRegions ? clusterId : region))
   const cells = clusters.map(describeCluster)
   const users = rowsByUser(listings)
-  const rows = users.map((alike) => {
-    const [user] = alike
-    const ids = [...new Set(alike.flatMap(({ userId }) => userId ?? []))]
+  const rows = users.map((userRows) => {
+    const [user] = userRows
+    const ids = [...new Set(userRows.flatMap(({ userId }) => userId ?? []))]
     return [
       user.name,
       user.type,
@@ -70,7 +72,7 @@ export function renderUsers(report: UserReport): Block[] {
     new Table(['User', 'Type', 'ID', ...titles], rows),
     [...renderErrors(errors), ...details],
     steps.length > 0
-      ? renderSteps(...steps.flatMap((one) => one.steps))
+      ? renderSteps(...steps.flatMap((entry) => entry.steps))
       : 'A list shows no passwords. To compare those, run "users verify".',
   )
 }
@@ -83,7 +85,7 @@ export function renderVerification({
   errors,
   next,
 }: UserVerification): Block[] {
-  const accepting = logins.filter(({ outcome }) => outcome === 'accepted')
+  const acceptedLogins = logins.filter(({ outcome }) => outcome === 'accepted')
   const targets = logins.map(({ target }) => target)
   const total = formatTargetCount(targets.map(({ id }) => id))
   let tone: Tone = errors.length > 0 ? 'unknown' : 'ok'
@@ -95,9 +97,9 @@ export function renderVerification({
     failedLogins ? `${failedLogins} of about ${LOCKOUT_THRESHOLD}` : '',
   ])
   const name = userName(user)
-  const count = `${accepting.length} of ${total} accepted the password`
-  const isSplit = tone === 'failed' && accepting.length > 0
-  const wholeCluster =
+  const count = `${acceptedLogins.length} of ${total} accepted the password`
+  const isSplit = tone === 'failed' && acceptedLogins.length > 0
+  const wholeClusterWarning =
     'CloudHSM CLI logs in to a whole cluster, so one of its HSMs may still differ'
   return paragraphs(
     new Headline(tone, isSplit ? `${name} is out of sync: ${count}` : `${count} of ${name}`),
@@ -108,7 +110,7 @@ export function renderVerification({
         String,
       ),
     ],
-    [...renderErrors(errors), ...warnings(targets.some(hasSeveralHsms) && wholeCluster)],
+    [...renderErrors(errors), ...warnings(targets.some(hasSeveralHsms) && wholeClusterWarning)],
     renderSteps(next),
   )
 }
@@ -154,10 +156,11 @@ function describeCluster(cluster: Listings): Map<string, Text> {
 }
 
 /** Says in a cell what is worst about a user on whom a cluster's HSMs disagree. */
-function describeDifference(rows: readonly HsmUser[], hsms: number): Text {
-  const locked = rows.filter(isLocked).length
-  if (rows.length < hsms) return paint('failed', `missing on ${hsms - rows.length} of ${hsms}`)
-  if (locked > 0) return paint('failed', `probably locked on ${locked} of ${hsms}`)
+function describeDifference(rows: readonly HsmUser[], hsmCount: number): Text {
+  const lockedCount = rows.filter(isLocked).length
+  if (rows.length < hsmCount)
+    return paint('failed', `missing on ${hsmCount - rows.length} of ${hsmCount}`)
+  if (lockedCount > 0) return paint('failed', `probably locked on ${lockedCount} of ${hsmCount}`)
   return paint(
     'warning',
     rows.some((row) => row.loginFailureCount) ? 'failed logins' : 'HSMs differ',
@@ -165,7 +168,8 @@ function describeDifference(rows: readonly HsmUser[], hsms: number): Text {
 }
 
 /**
- * If HSMs disagree about a user, says how each of them lists it, unless that is "ok".
+ * Returns a warning for each way in which the HSMs list a user, other than "ok". There are none if
+ * the HSMs agree.
  * @param describe returns null for an HSM that doesn't count
  */
 function describeVariants(
@@ -178,8 +182,8 @@ function describeVariants(
   )
   return variants
     .filter(([text]) => variants.length > 1 && text !== 'ok')
-    .map(([text, alike]) =>
-      problem('warning', `${user.name}: ${text} on ${shortenList(hsmNames(alike))}`),
+    .map(([text, group]) =>
+      problem('warning', `${user.name}: ${text} on ${shortenList(hsmNames(group))}`),
     )
 }
 

@@ -6,6 +6,7 @@ import { catchExpected, EXIT, LockstepError } from '../../core/errors/errors.js'
 import { tryOrNull } from '../../core/try-or-null.js'
 import { searchProfiles } from '../../discovery/discover.js'
 
+/** Runs `lockstep clusters list`, which discovers clusters and groups them into clones. */
 export default class ClustersList extends FamilyCommand {
   static override summary = 'Find your clusters and their clones.'
   static override description = "Searches all enabled Regions. Exits with 6 if some don't answer."
@@ -25,13 +26,13 @@ export default class ClustersList extends FamilyCommand {
       profiles: flags.profile,
       regions: flags.region,
     })
-    this.print(...renderClusters(discovery, flags.verbose, await this.#knownClusters()))
+    this.print(...renderClusters(discovery, flags.verbose, await this.#readKnownClusterIds()))
     if (discovery.failures.length > 0) process.exitCode = EXIT.doneWithIssues
     return clustersJson(discovery)
   }
 
   /** Returns the cluster IDs in lockstep.yaml, ignoring a file or family that can't be read. */
-  async #knownClusters(): Promise<string[]> {
+  async #readKnownClusterIds(): Promise<string[]> {
     const file = await catchExpected(this.readSettings())
     if (file instanceof LockstepError) return []
     const members = file.names.flatMap((name) => tryOrNull(() => file.family(name).members) ?? [])

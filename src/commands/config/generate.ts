@@ -7,6 +7,7 @@ import { EXIT } from '../../core/errors/errors.js'
 import { UTILITIES } from '../../core/model/utility.js'
 import { formatJson } from '../../core/text/printable.js'
 
+/** Runs `lockstep config generate`, which prints, writes or checks a merged client config. */
 export default class ConfigGenerate extends ClustersCommand {
   static override summary = 'Write the merged client config of cloned clusters.'
   static override description =

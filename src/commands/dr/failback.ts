@@ -8,7 +8,8 @@ import { failBack } from '../../dr/failback/failback.js'
 import type { IncidentRecord } from '../../dr/record/record-schema.js'
 import type { KeySyncResult } from '../../key-sync/sync-keys.js'
 
-export default class FailBack extends ChangeCommand {
+/** Runs `lockstep dr failback`. Its JSON output is the incident record. */
+export default class DrFailback extends ChangeCommand {
   static override summary = 'Bring the lost Regions back, and end the outage.'
   static override description =
     'Run it before applications start in a returning Region. It gives that Region the current password, and with CloudHSM CLI copies the keys that any Region lacks. Only then do your hooks start applications there. Afterward, scheduled rotations go on.'
@@ -26,12 +27,13 @@ export default class FailBack extends ChangeCommand {
   }
 
   async run(): Promise<IncidentRecord | undefined> {
-    const { args, flags } = await this.parse(FailBack)
+    const { args, flags } = await this.parse(DrFailback)
     const { yes, except, 'current-password': currentPasswords } = flags
     const recorder = await this.startRecording('failback', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
     const all = families.names.length > 1
-    // A value may be meant for another family, so only a person who reads the lists can notice a typo.
+    // A value of --except may be meant for another family, so only a person who reads the lists can
+    // notice a typo.
     if (all && yes && except)
       throw new LockstepError('USAGE', '--except with --yes needs the name of one family')
     const confirmKeys = async (plan: KeySyncResult) => {
@@ -40,8 +42,8 @@ export default class FailBack extends ChangeCommand {
       recorder.addPlan(plan.family, headline, isConfirmed)
       return isConfirmed
     }
-    const own = { all, yes, except, currentPasswords, keys: !flags['no-keys'], confirmKeys }
-    const endings = await failBack(families, { ...request, ...own })
-    return this.finish(endings, failbackView(flags.verbose))
+    const options = { all, yes, except, currentPasswords, keys: !flags['no-keys'], confirmKeys }
+    const results = await failBack(families, { ...request, ...options })
+    return this.finish(results, failbackView(flags.verbose))
   }
 }

@@ -6,7 +6,11 @@ import { failOver } from '../../dr/failover/failover.js'
 import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
 import type { IncidentRecord } from '../../dr/record/record-schema.js'
 
-export default class FailOver extends ChangeCommand {
+/**
+ * Runs `lockstep dr failover`. It prints each running Region's verdict as soon as that is known,
+ * and its JSON output is the incident record.
+ */
+export default class DrFailover extends ChangeCommand {
   static override summary = 'Go on without a lost Region, and repair the others.'
   static override description =
     'It usually changes no HSM. Until you fail back, scheduled rotations do nothing, and other commands leave the lost Region out. "Works" means that a login succeeded: it can\'t compare keys with a lost Region. It doesn\'t move your traffic.'
@@ -35,7 +39,7 @@ export default class FailOver extends ChangeCommand {
     'No HSM has changed, but a recorded failover stays until you fail back.'
 
   async run(): Promise<IncidentRecord | undefined> {
-    const { args, flags } = await this.parse(FailOver)
+    const { args, flags } = await this.parse(DrFailover)
     const { lost = [], start = [], all, verbose } = flags
     const recorder = await this.startRecording('failover', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
@@ -44,7 +48,7 @@ export default class FailOver extends ChangeCommand {
       if (region.condition !== 'cold') this.io.note(new Marked(tone, `${family}: ${text}`))
       recorder.addToTimeline({ family, type: 'region-checked', text })
     }
-    const endings = await failOver(families, { ...request, lost, start, all, onRegion })
-    return this.finish(endings, failoverView(verbose))
+    const results = await failOver(families, { ...request, lost, start, all, onRegion })
+    return this.finish(results, failoverView(verbose))
   }
 }

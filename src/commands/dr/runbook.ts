@@ -3,7 +3,8 @@ import { familiesArg, ignoredAllFlag, outFlag, settingsFlags } from '../../cli/f
 import { renderRunbookPage } from '../../cli/views/runbook-page.js'
 import { buildRunbook } from '../../dr/runbook.js'
 
-export default class Runbook extends FamilyCommand {
+/** Runs `lockstep dr runbook`, which writes the runbook as Markdown or as a page. */
+export default class DrRunbook extends FamilyCommand {
   static override summary = 'Write the runbook for an outage, to keep or to print.'
   static override description =
     "Its first page has every command of an outage, for all families at once. It has no password. Print it, or keep it where an outage can't reach it."
@@ -17,7 +18,7 @@ export default class Runbook extends FamilyCommand {
   protected override readonly formats = ['html', 'markdown'] as const
 
   async run(): Promise<{ markdown: string }> {
-    const { args } = await this.parse(Runbook)
+    const { args } = await this.parse(DrRunbook)
     const isAll = !args.family?.length
     const names = isAll ? (await this.readSettings()).names : [...new Set(args.family)]
     // A mistake in one family is an error here, since a runbook without it would look complete.

@@ -16,7 +16,8 @@ import { LockstepCommand } from '../../core/errors/command.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import { syncKeys } from '../../key-sync/sync-keys.js'
 
-export default class Sync extends ChangeCommand {
+/** Runs `lockstep keys sync`, which asks once for the plans of all selected families. */
+export default class KeysSync extends ChangeCommand {
   static override summary = 'Copy keys to the clusters that lack them.'
   static override description =
     "It lists the missing keys, and asks. Then it copies them with CloudHSM CLI's key replicate, and confirms that by a listing. With alternating users, it also shares the inactive user's keys with the other. It needs no admin's password, and deletes nothing, so a key that you have deleted in only one Region comes back. If it's interrupted, run it again."
@@ -54,7 +55,7 @@ export default class Sync extends ChangeCommand {
   }
 
   async run(): Promise<{ families: CommandResult[] }> {
-    const { args, flags } = await this.parse(Sync)
+    const { args, flags } = await this.parse(KeysSync)
     const families = await this.openSelectedFamilies(args.family, flags)
     const results = await syncKeys(families, {
       from: flags.from ?? [],

@@ -10,7 +10,8 @@ import {
   parsePasswordSink,
 } from '../../password-delivery/get-password.js'
 
-export default class GetPassword extends FamilyCommand {
+/** Runs `lockstep password get`. In a hook, the family defaults to that of the hook's run. */
+export default class PasswordGet extends FamilyCommand {
   static override summary = "Write a user's password to a file or a command."
   static override description =
     "You get the password that applications in one Region should use. It's never printed. In a hook, you get the password that is being set."
@@ -44,7 +45,7 @@ export default class GetPassword extends FamilyCommand {
   }
 
   async run(): Promise<{ family: string; user: string; region: string; generation: string }> {
-    const { args, flags } = await this.parse(GetPassword)
+    const { args, flags } = await this.parse(PasswordGet)
     const family = await this.openFamily(args.family ?? process.env['LOCKSTEP_FAMILY'])
     const credential = await getPassword(family, flags)
     await deliverPassword(credential, flags, this.io.signal)

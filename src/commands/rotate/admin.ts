@@ -5,7 +5,8 @@ import type { ChangeResult } from '../../rotation/model/change.js'
 
 const { skip: _skip, ...flagsWithoutSkip } = changeFlags
 
-export default class Admin extends ChangeCommand {
+/** Runs `lockstep rotate admin`. Unlike the other changes, it has no `--skip`. */
+export default class RotateAdmin extends ChangeCommand {
   static override summary = "Change the admin's password on every HSM."
   static override description =
     "On each cluster, admin and second-admin set each other's password, so that one can always log in. It creates the second admin if it's missing. If it stops, run it again."
@@ -17,7 +18,7 @@ export default class Admin extends ChangeCommand {
   static override flags = { ...flagsWithoutSkip, reason: reasonFlag }
 
   async run(): Promise<ChangeResult> {
-    const { args, flags } = await this.parse(Admin)
+    const { args, flags } = await this.parse(RotateAdmin)
     return this.change(args.family, flags, rotateAdmins)
   }
 }

@@ -8,7 +8,8 @@ import type { ChangeResult } from '../../rotation/model/change.js'
 import { resumeAll } from '../../rotation/rotate-all.js'
 import { runChange } from '../../rotation/run-change.js'
 
-export default class Resume extends ChangeCommand {
+/** Runs `lockstep rotate resume` for one family, or for all that aren't up to date. */
+export default class RotateResume extends ChangeCommand {
   static override summary = 'Finish a change that has paused or was killed.'
   static override description =
     "It sets the password of that change on every cluster, and doesn't generate another one."
@@ -28,18 +29,18 @@ export default class Resume extends ChangeCommand {
   }
 
   async run(): Promise<ChangeResult | { families: CommandResult[] }> {
-    const { args, flags } = await this.parse(Resume)
+    const { args, flags } = await this.parse(RotateResume)
     if (!flags.all)
       return this.change(args.family, flags, (family, request) =>
         runChange(family, resumeKind(), request),
       )
 
-    const { families: chosen, request } = await this.prepareChange(args.family, flags)
-    const families = await resumeAll(chosen, {
+    const { families, request } = await this.prepareChange(args.family, flags)
+    const results = await resumeAll(families, {
       ...request,
       onEnd: (result) => this.notify(result, changeView()),
     })
-    await this.finish(families, changeView('Resumed'))
-    return { families }
+    await this.finish(results, changeView('Resumed'))
+    return { families: results }
   }
 }

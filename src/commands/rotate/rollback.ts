@@ -4,7 +4,8 @@ import { rollbackKind } from '../../rotation/kinds/rollback.js'
 import type { ChangeResult } from '../../rotation/model/change.js'
 import { runChange } from '../../rotation/run-change.js'
 
-export default class Rollback extends ChangeCommand {
+/** Runs `lockstep rotate rollback`, which gives one family its previous password again. */
+export default class RotateRollback extends ChangeCommand {
   static override summary = 'Go back to the password from before the last rotation.'
   static override description = 'It works during a pause, and also after the rotation has ended.'
   static override examples = ['lockstep rotate rollback payments --reason INC-42']
@@ -12,7 +13,7 @@ export default class Rollback extends ChangeCommand {
   static override flags = { ...changeFlags, reason: reasonFlag }
 
   async run(): Promise<ChangeResult> {
-    const { args, flags } = await this.parse(Rollback)
+    const { args, flags } = await this.parse(RotateRollback)
     return this.change(args.family, flags, (family, request) =>
       runChange(family, rollbackKind(), request),
     )

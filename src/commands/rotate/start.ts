@@ -20,7 +20,7 @@ import { rotateAll } from '../../rotation/rotate-all.js'
 import { runChange } from '../../rotation/run-change.js'
 import { rotateIfDue } from '../../rotation/schedule.js'
 
-type StartFlags = Interfaces.InferredFlags<typeof Start.flags>
+type StartFlags = Interfaces.InferredFlags<typeof RotateStart.flags>
 
 /**
  * The flags that express a person's decision about one rotation. They can't be combined with
@@ -28,10 +28,14 @@ type StartFlags = Interfaces.InferredFlags<typeof Start.flags>
  */
 const FOR_ONE_ROTATION = ['new-password', 'current-password', 'pause-before', 'retry', 'take-over']
 
-/** A Region that a job left out might be down, and then only a person may stop another. */
+/**
+ * The flags that can't be combined with `--due`. They include `--skip`, because a skipped Region
+ * might be down, and then only a person may stop another.
+ */
 const NOT_FOR_JOBS = [...FOR_ONE_ROTATION, 'skip']
 
-export default class Start extends ChangeCommand {
+/** Runs `lockstep rotate start` for one family or for all, and with `--due` as a scheduled job. */
+export default class RotateStart extends ChangeCommand {
   static override summary = "Change the passwords of a family's users on every HSM."
   static override description =
     'It shows its plan, and asks. Then it stores a new password, sets it on the HSMs, and verifies it by a login. If your applications read a secret, it changes one Region at a time, and the others keep working.'
@@ -65,7 +69,7 @@ export default class Start extends ChangeCommand {
   #flags: StartFlags | undefined
 
   async run(): Promise<ChangeResult | { families: CommandResult[] }> {
-    const { args, flags } = await this.parse(Start)
+    const { args, flags } = await this.parse(RotateStart)
     this.#flags = flags
     if (flags.all) return this.#rotateAll(args.family, flags)
     if (flags.due) return this.change(args.family, flags, rotateIfDue)
@@ -78,11 +82,12 @@ export default class Start extends ChangeCommand {
     )
   }
 
+  /** Returns this run's own command, but rejects the flags that `--all` or `--due` excludes. */
   protected override rerun(added: FlagValues = {}): RerunResult {
     const { all, due } = this.#flags ?? {}
-    const refused = due ? NOT_FOR_JOBS : FOR_ONE_ROTATION
-    if ((all || due) && refused.some((name) => name in added)) return { type: 'rejected' }
-    // With `--all`, it would also rotate the families that have just been rotated.
+    const excludedFlags = due ? NOT_FOR_JOBS : FOR_ONE_ROTATION
+    if ((all || due) && excludedFlags.some((name) => name in added)) return { type: 'rejected' }
+    // With `--all`, the command would also rotate the families that have just been rotated.
     return all ? { type: 'hidden' } : super.rerun(added)
   }
 
@@ -90,17 +95,18 @@ export default class Start extends ChangeCommand {
     name: string | undefined,
     flags: StartFlags,
   ): Promise<{ families: CommandResult[] }> {
-    // Otherwise a job that lacks --yes would pass its trial, and fail on the day on which it's due.
+    // Otherwise a job that lacks --yes would seem to work when it's set up, and fail on the day on
+    // which it's due.
     if (flags.due && !flags.yes && !flags['dry-run'])
       throw new LockstepError('USAGE', '--all with --due needs --yes or --dry-run')
-    const { families: chosen, request } = await this.prepareChange(name, flags)
-    const families = await rotateAll(chosen, {
+    const { families, request } = await this.prepareChange(name, flags)
+    const results = await rotateAll(families, {
       ...request,
       due: flags.due,
       asksForCurrent: hasTerminal(),
       onEnd: (result) => this.notify(result, changeView()),
     })
-    await this.finish(families, changeView())
-    return { families }
+    await this.finish(results, changeView())
+    return { families: results }
   }
 }

@@ -5,6 +5,7 @@ import { renderUsers } from '../../cli/views/users.js'
 import { EXIT } from '../../core/errors/errors.js'
 import { listUsers, type UserReport } from '../../users/list-users.js'
 
+/** Runs `lockstep users list`, which compares the user listings of cloned clusters. */
 export default class UsersList extends UsersCommand {
   static override summary = 'List the users, and show who is out of sync (listUsers).'
   static override description =

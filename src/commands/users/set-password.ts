@@ -11,6 +11,7 @@ const VIEWS = {
   result: renderPasswordResult,
 }
 
+/** Runs `lockstep users set-password`. It's also the base class of `users unlock`. */
 export default class UsersSetPassword extends UsersCommand {
   static override summary = "Set a user's password on every HSM (changePswd)."
   static override description =
@@ -30,6 +31,7 @@ export default class UsersSetPassword extends UsersCommand {
     transcript: transcriptFlag,
   }
 
+  /** Whether to change only the HSMs that list the user as locked, unless `--to` is given. */
   protected readonly unlocks: boolean = false
 
   async run(): Promise<object> {

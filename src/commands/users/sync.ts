@@ -8,11 +8,12 @@ import { syncUser } from '../../users/sync-user.js'
 
 const VIEWS = { question: 'Copy the user?', plan: renderSyncPlan, result: renderSyncResult }
 
-const userFlag = Flags.custom<HsmUserRef | number>({
+const userOrIdFlag = Flags.custom<HsmUserRef | number>({
   helpValue: 'NAME|ID',
   parse: async (text) => (/^\d{1,5}$/.test(text) ? Number(text) : parseUser(text)),
 })
 
+/** Runs `lockstep users sync`, which copies one user with `syncUser` or `user replicate`. */
 export default class UsersSync extends UsersCommand {
   static override summary = 'Copy a user and its password to other HSMs (syncUser).'
   static override description =
@@ -24,7 +25,7 @@ export default class UsersSync extends UsersCommand {
   ]
   static override args = { family: familyArg }
   static override flags = {
-    user: userFlag({
+    user: userOrIdFlag({
       summary: 'Copy this user: its name, CO:NAME for an admin, or with CMU its user ID',
       required: true,
     }),

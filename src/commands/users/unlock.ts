@@ -1,5 +1,6 @@
 import UsersSetPassword from './set-password.js'
 
+/** Runs `lockstep users unlock`, which is `users set-password` for the HSMs that lock the user. */
 export default class UsersUnlock extends UsersSetPassword {
   static override summary = 'Unlock a user, by setting its password again.'
   static override description =

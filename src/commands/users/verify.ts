@@ -6,6 +6,7 @@ import { EXIT } from '../../core/errors/errors.js'
 import { PROMPT } from '../../family/settings/password-source.js'
 import { isFailedLogin, type UserVerification, verifyUser } from '../../users/verify-user.js'
 
+/** Runs `lockstep users verify`, which tries one password once on each HSM or cluster. */
 export default class UsersVerify extends UsersCommand {
   static override summary = "Try a user's password on every HSM (loginHSM)."
   static override description =
