@@ -26,8 +26,8 @@ export const COLD: Layout = {
   backupRegions: [AP],
 }
 
-/** Loses the source's Region, and fails over. No call may go there. */
-export async function loseSource(
+/** Cuts the source's Region off, fails over, and expects that no call has gone there. */
+export async function failOverFromSource(
   world: World,
   request: Partial<FailoverRequest> = {},
 ): Promise<FailoverResult> {
@@ -41,7 +41,7 @@ export async function loseSource(
 }
 
 /** Brings the source's Region back, and fails back to it. */
-export function returnSource(world: World, takeOver = false): Promise<FailbackResult> {
+export function failBackToSource(world: World, takeOver = false): Promise<FailbackResult> {
   world.setLost(US, false)
   return world.run((family) => failBackOne(family, { takeOver, confirm: world.confirm }))
 }

@@ -5,15 +5,22 @@ import { commandsIn } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
 import { ADMIN_SECRET, AP, B, EU, INACTIVE, US, USER } from '../../world/layout.js'
 import { rotated } from '../../world/world.js'
-import { COLD, killInStage, loseSource, MINUTE, returnSource, TWO_BY_TWO } from '../outage-steps.js'
+import {
+  COLD,
+  failBackToSource,
+  failOverFromSource,
+  killInStage,
+  MINUTE,
+  TWO_BY_TWO,
+} from '../outage-steps.js'
 
 describe('dr failback', () => {
   test("a failback finishes the returning Region's stage, and leaves the pending Regions to a resume", async () => {
     const world = await rotated({ hooks: true })
     await killInStage(world, US)
-    await loseSource(world)
+    await failOverFromSource(world)
     await world.time.pass(20 * MINUTE)
-    const { outcome, next } = await returnSource(world)
+    const { outcome, next } = await failBackToSource(world)
     expect(outcome).toBe('partial')
     expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
     expect([US, EU, AP].map((region) => world.works(region))).toEqual([true, true, true])
@@ -22,58 +29,56 @@ describe('dr failback', () => {
 
   test('a failback to a Region that works sends no write, and needs no admin', async () => {
     const world = await rotated({ ...COLD, hooks: true })
-    await loseSource(world, { skip: skipping(AP) })
-    expect((await returnSource(world)).change?.outcome).toBe('done')
-    expect([world.hooks, world.calls.hsmWrites]).toEqual([[], []])
+    await failOverFromSource(world, { skip: skipping(AP) })
+    expect((await failBackToSource(world)).change?.outcome).toBe('done')
+    expect(world.hooks).toEqual([])
+    expect(world.calls.hsmWrites).toEqual([])
     expect(world.calls.matching({ name: 'GetSecretValue', secret: ADMIN_SECRET })).toEqual([])
   })
 
   test("an HSM that is starting in a Region with the traffic doesn't hold up a failback", async () => {
     const world = await rotated({ hooks: true })
     await world.change('rotate', { skip: skipping(US) })
-    await loseSource(world)
+    await failOverFromSource(world)
     world.hsms.add(B, 'CREATE_IN_PROGRESS')
-    await returnSource(world)
+    await failBackToSource(world)
     expect(world.state(US)?.lastPublished).toBe(world.state(EU)?.lastPublished)
   })
 
   test("a failback stops nothing in a Region that refuses its password, but can't be changed", async () => {
     const world = await rotated({ hooks: true })
-    await loseSource(world)
+    await failOverFromSource(world)
     world.hsms.setPassword(USER, new Secret('changed-by-hand'), EU)
     world.hsms.add(B, 'CREATE_IN_PROGRESS')
-    expect([(await errorOf(returnSource(world))).code, world.hooks]).toEqual([
-      'CLUSTER_UNUSABLE',
-      [],
-    ])
+    expect((await errorOf(failBackToSource(world))).code).toBe('CLUSTER_UNUSABLE')
+    expect(world.hooks).toEqual([])
   })
 
   test("a failback doesn't stop a Region that has missed a rotation, and may have the traffic", async () => {
     const world = await rotated({ hooks: true })
     await world.change('rotate', { skip: skipping(EU) })
-    await loseSource(world)
+    await failOverFromSource(world)
     world.hooks.length = 0
-    expect([(await returnSource(world)).outcome, world.hooks]).toEqual(['partial', []])
+    expect((await failBackToSource(world)).outcome).toBe('partial')
+    expect(world.hooks).toEqual([])
   })
 
-  test('a failback brings a cold Region along, and a returning one whose user is locked', async () => {
+  test('a failback also updates a cold Region, and a returning one whose user is locked', async () => {
     const world = await rotated({ hooks: true, clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }] })
     await world.change('rotate', { skip: skipping(AP) })
-    await loseSource(world)
+    await failOverFromSource(world)
     world.hsms.lock(USER, US)
-    expect((await returnSource(world)).outcome).toBe('done')
-    expect([world.runs(US), world.state(AP)?.lastPublished]).toEqual([
-      true,
-      world.state(EU)?.lastPublished,
-    ])
+    expect((await failBackToSource(world)).outcome).toBe('done')
+    expect(world.runs(US)).toBe(true)
+    expect(world.state(AP)?.lastPublished).toEqual(world.state(EU)?.lastPublished)
   })
 
   test('without a secret, a failback also changes the Regions with the traffic, and its plan says so', async () => {
     const world = await rotated({ secrets: 'none', hooks: true })
     await killInStage(world, US)
-    await loseSource(world)
+    await failOverFromSource(world)
     world.hooks.length = 0
-    expect((await returnSource(world, true)).outcome).toBe('done')
+    expect((await failBackToSource(world, true)).outcome).toBe('done')
     expect(world.plans.at(-1)?.risk).toMatchObject({ stops: [EU, AP], hasTraffic: true })
     expect(world.hooks.slice(3)).toEqual([EU, AP, US].map((region) => `after-change ${region}`))
     expect(world.published(US).map(({ password }) => world.hsms.accept(USER, password))).toEqual([
@@ -84,9 +89,9 @@ describe('dr failback', () => {
   test('after a failover, a failback that pauses names the failback', async () => {
     const world = await rotated({ hooks: true })
     await killInStage(world, US)
-    await loseSource(world)
+    await failOverFromSource(world)
     world.calls.failAfterChange(US)
-    const { change } = await returnSource(world, true)
+    const { change } = await failBackToSource(world, true)
     expect(commandsIn(change?.next ?? [])).toEqual(['lockstep dr failback payments'])
   })
 
@@ -94,17 +99,17 @@ describe('dr failback', () => {
     const keys = [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }]
     const world = await rotated({ alternate: true, hooks: true, keys })
     await killInStage(world, EU)
-    await loseSource(world)
-    expect((await returnSource(world, true)).outcome).toBe('partial')
+    await failOverFromSource(world)
+    expect((await failBackToSource(world, true)).outcome).toBe('partial')
     expect(world.hooks).toEqual([])
   })
 
   test('a failback repairs a pending Region that refuses its password', async () => {
     const world = await rotated({ hooks: true })
     await world.change('rotate', { pauseBefore: EU })
-    await loseSource(world)
+    await failOverFromSource(world)
     world.hsms.lock(USER, AP)
-    const { change } = await returnSource(world)
+    const { change } = await failBackToSource(world)
     expect(change?.status.regions.map(({ state }) => state)).toEqual([
       'current',
       'pending',

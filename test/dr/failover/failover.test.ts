@@ -21,16 +21,16 @@ import { failOverOne } from '../../world/recovery.js'
 import { RESPONSE_TIMEOUT_MS, rotated, World } from '../../world/world.js'
 import {
   COLD,
+  failOverFromSource,
   killInStage,
-  loseSource,
   MINUTE,
   screenOfFailover,
   TWO_BY_TWO,
 } from '../outage-steps.js'
 
-const OTHER = new Secret('another-password')
+const OTHER_PASSWORD = new Secret('another-password')
 
-function works({ regions }: FailoverResult): (boolean | null)[] {
+function worksByRegion({ regions }: FailoverResult): (boolean | null)[] {
   return regions.map((region) => region.works)
 }
 
@@ -42,8 +42,8 @@ describe('dr failover', () => {
   ] as const)("a failover to Regions that work changes no HSM, and needs no admin's password (secrets: %s)", async (secrets) => {
     const world = new World({ secrets })
     await world.change(secrets === 'none' ? 'rotate' : 'repair')
-    world.hsms.setPassword(ADMIN, OTHER)
-    expect(await loseSource(world)).toMatchObject({ outcome: 'done', change: null })
+    world.hsms.setPassword(ADMIN, OTHER_PASSWORD)
+    expect(await failOverFromSource(world)).toMatchObject({ outcome: 'done', change: null })
     expect(world.calls.hsmWrites).toEqual([])
     expect(world.calls.matching({ secret: ADMIN_SECRET })).toEqual([])
   })
@@ -54,7 +54,7 @@ describe('dr failover', () => {
   ] as const)('after %s in one Region, a failover repairs only that one', async (harm) => {
     const world = await rotated()
     world.hsms[harm](USER, AP)
-    expect((await loseSource(world)).outcome).toBe('done')
+    expect((await failOverFromSource(world)).outcome).toBe('done')
     expect(world.works(AP)).toBe(true)
     expect(world.calls.hsmWrites.filter(({ region }) => region !== AP)).toEqual([])
   })
@@ -66,12 +66,13 @@ describe('dr failover', () => {
     const world = await rotated({ utility, hooks: true })
     await killInStage(world, EU)
     const startedAt = world.time.now()
-    expect((await loseSource(world)).outcome).toBe('done')
+    expect((await failOverFromSource(world)).outcome).toBe('done')
     expect(world.time.now() - startedAt).toBeLessThan(10_000)
 
     await world.time.pass(RESPONSE_TIMEOUT_MS)
     expect(world.hooks).toEqual([`before-change ${EU}`, `after-change ${EU}`])
-    expect([world.works(EU), world.works(AP)]).toEqual([true, true])
+    expect(world.works(EU)).toBe(true)
+    expect(world.works(AP)).toBe(true)
     expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
   })
 
@@ -80,7 +81,7 @@ describe('dr failover', () => {
     const before = world.published(EU)
     await killInStage(world, EU)
     await world.time.pass(20 * MINUTE)
-    expect((await loseSource(world)).outcome).toBe('done')
+    expect((await failOverFromSource(world)).outcome).toBe('done')
     expect(before.map(({ password }) => world.hsms.accept(USER, password, EU))).toEqual([true])
     expect(world.state(EU)?.decisions.at(-1)?.kind).toBe('rotate')
   })
@@ -89,7 +90,7 @@ describe('dr failover', () => {
     const world = await rotated({ secrets: 'none', hooks: true })
     const before = world.published(EU)
     await killInStage(world, EU)
-    expect((await loseSource(world)).outcome).toBe('done')
+    expect((await failOverFromSource(world)).outcome).toBe('done')
     await world.time.pass(RESPONSE_TIMEOUT_MS)
     expect(before.map(({ password }) => world.hsms.accept(USER, password, EU))).toEqual([true])
     expect(world.plans.at(-1)?.wait).toMatch(/waits 1m 20s.*rotate resume/)
@@ -99,8 +100,12 @@ describe('dr failover', () => {
     const world = await rotated({ hooks: true })
     world.applications.startStray(EU, world.published(EU))
     await killInStage(world, EU)
-    expect(await loseSource(world)).toMatchObject({ outcome: 'done', change: { undone: [EU] } })
-    expect([world.works(EU), world.applications.running.has(EU)]).toEqual([true, true])
+    expect(await failOverFromSource(world)).toMatchObject({
+      outcome: 'done',
+      change: { undone: [EU] },
+    })
+    expect(world.works(EU)).toBe(true)
+    expect(world.applications.running.has(EU)).toBe(true)
   })
 
   test('a failover starts a stopped Region although before-change fails', async () => {
@@ -108,7 +113,8 @@ describe('dr failover', () => {
     world.calls.at({ name: 'after-change', region: EU }, 'kill-before')
     await world.startChange('rotate').stopped()
     world.calls.at({ name: 'before-change' }, 'deny', 'always')
-    expect([(await loseSource(world)).outcome, world.runs(EU)]).toEqual(['done', true])
+    expect((await failOverFromSource(world)).outcome).toBe('done')
+    expect(world.runs(EU)).toBe(true)
   })
 
   test("a failover takes a running rotation's leases, so that it can't stop the remaining Regions", async () => {
@@ -123,7 +129,8 @@ describe('dr failover', () => {
         onRegion: ({ works }) => reported.push(works),
       }),
     )
-    expect([failover.outcome, ...reported]).toEqual(['done', true, true])
+    expect(failover.outcome).toBe('done')
+    expect(reported).toEqual([true, true])
     expect((await errorOf(rotation.result())).code).toBe('IN_USE')
     expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
   })
@@ -141,15 +148,17 @@ describe('dr failover', () => {
     await world.time.pass(MINUTE)
     rotation.kill()
     world.hooks.length = 0
-    expect((await loseSource(world)).outcome).toBe('done')
-    expect([...world.hooks, ...world.calls.hsmWrites]).toEqual([])
+    expect((await failOverFromSource(world)).outcome).toBe('done')
+    expect(world.hooks).toEqual([])
+    expect(world.calls.hsmWrites).toEqual([])
   })
 
   test("a failover sets the state's password, and not an older one that was put into the secret", async () => {
     const world = await rotated()
     world.overwriteSecret(EU, FIRST_PASSWORD)
-    expect((await loseSource(world)).outcome).toBe('done')
-    expect([world.works(EU), world.hsms.accept(USER, FIRST_PASSWORD, EU)]).toEqual([true, false])
+    expect((await failOverFromSource(world)).outcome).toBe('done')
+    expect(world.works(EU)).toBe(true)
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(false)
   })
 
   test("an alternating user that sees no key on a started cluster doesn't work, however often you fail over", async () => {
@@ -160,8 +169,10 @@ describe('dr failover', () => {
     world.hsms.deleteUser(INACTIVE, B)
     world.calls.at({ name: 'shareKey' }, 'deny', 'always')
     for (const _ of ['repairs', 'only logs in']) {
-      const { outcome, regions } = await loseSource(world)
-      expect([outcome, regions[0]?.works, world.works(EU)]).toEqual(['partial', false, true])
+      const { outcome, regions } = await failOverFromSource(world)
+      expect(outcome).toBe('partial')
+      expect(regions[0]?.works).toBe(false)
+      expect(world.works(EU)).toBe(true)
       expect(regions[0]?.findings.map(({ code }) => code)).toEqual([
         'KEYS_MISSING',
         'ONE_HSM',
@@ -169,35 +180,33 @@ describe('dr failover', () => {
       ])
     }
     world.hsms.shareKeys([INACTIVE])
-    expect((await loseSource(world)).outcome).toBe('done')
+    expect((await failOverFromSource(world)).outcome).toBe('done')
   })
 
   test('a failover asks for the password if a Region refuses its secret, and its state has none', async () => {
     const world = new World(COLD)
-    world.overwriteSecret(EU, OTHER)
-    const { next } = await loseSource(world, { start: [EU] })
+    world.overwriteSecret(EU, OTHER_PASSWORD)
+    const { next } = await failOverFromSource(world, { start: [EU] })
     expect(commandsIn(next)[0]).toContain('repair payments --current-password')
   })
 
   test("a failover doesn't bring a leaked password back to a cluster that was cold", async () => {
     const world = await rotated(COLD)
-    world.overwriteSecret(EU, OTHER)
+    world.overwriteSecret(EU, OTHER_PASSWORD)
     world.hsms.add(B)
-    expect((await loseSource(world)).outcome).not.toBe('done')
-    expect([world.calls.hsmWrites, world.published(EU)[0]?.password.equals(OTHER)]).toEqual([
-      [],
-      true,
-    ])
+    expect((await failOverFromSource(world)).outcome).not.toBe('done')
+    expect(world.calls.hsmWrites).toEqual([])
+    expect(world.published(EU)[0]?.password.equals(OTHER_PASSWORD)).toBe(true)
   })
 
   test('a failover goes back to a password that a person has named, and not to the one before it', async () => {
     const world = await rotated({ secrets: 'none' })
-    world.hsms.setPassword(USER, OTHER, US)
+    world.hsms.setPassword(USER, OTHER_PASSWORD, US)
     world.calls.at({ name: 'setPassword' }, 'kill-after')
-    const currentPasswords = [{ user: null, source: world.sourceOf(OTHER) }]
+    const currentPasswords = [{ user: null, source: world.sourceOf(OTHER_PASSWORD) }]
     await world.startChange('rotate', { currentPasswords }).stopped()
-    expect((await loseSource(world)).outcome).toBe('done')
-    expect(world.hsms.accept(USER, OTHER, EU)).toBe(true)
+    expect((await failOverFromSource(world)).outcome).toBe('done')
+    expect(world.hsms.accept(USER, OTHER_PASSWORD, EU)).toBe(true)
   })
 
   test.each<[string, (world: World) => unknown]>([
@@ -208,17 +217,18 @@ describe('dr failover', () => {
     const world = await rotated({ hooks: true })
     await killInStage(world, EU)
     harm(world)
-    await loseSource(world)
-    expect([world.works(EU), world.applications.running.has(EU)]).toEqual([true, true])
+    await failOverFromSource(world)
+    expect(world.works(EU)).toBe(true)
+    expect(world.applications.running.has(EU)).toBe(true)
   })
 
   test("if an outdated admin's password stops the repair, a failover still says which Regions work", async () => {
     const world = await rotated()
     world.hsms.lock(USER, EU)
-    world.hsms.setPassword(ADMIN, OTHER)
-    const failover = await loseSource(world)
+    world.hsms.setPassword(ADMIN, OTHER_PASSWORD)
+    const failover = await failOverFromSource(world)
     expect(failover).toMatchObject({ outcome: 'failed', error: { code: 'ADMIN_REFUSED' } })
-    expect(works(failover)).toEqual([false, true])
+    expect(worksByRegion(failover)).toEqual([false, true])
   })
 
   test("an unreachable Region doesn't hold back the report on another", async () => {
@@ -227,11 +237,12 @@ describe('dr failover', () => {
     world.calls.latencyMs = ({ region }) => (region === EU ? 60_000 : 50)
     const start = world.time.now()
     const early: string[] = []
-    const failover = await loseSource(world, {
+    const failover = await failOverFromSource(world, {
       onRegion: ({ region }) => world.time.now() - start < 60_000 && early.push(region),
     })
     expect(early).toEqual([AP])
-    expect([failover.outcome, ...works(failover)]).toEqual(['partial', null, true])
+    expect(failover.outcome).toBe('partial')
+    expect(worksByRegion(failover)).toEqual([null, true])
   })
 
   test('a failover with --skip for a dead HSM repairs and verifies the others', async () => {
@@ -239,20 +250,18 @@ describe('dr failover', () => {
     world.hsms.lock(USER, EU)
     const { hsmId } = world.hsms.add(B)
     world.hsms.setReachable(hsmId, false)
-    expect((await loseSource(world)).outcome).not.toBe('done')
-    expect((await loseSource(world, { skip: skipping(hsmId) })).outcome).toBe('done')
+    expect((await failOverFromSource(world)).outcome).not.toBe('done')
+    expect((await failOverFromSource(world, { skip: skipping(hsmId) })).outcome).toBe('done')
   })
 
   test("a failover doesn't replace a damaged state, even with --take-over", async () => {
     const world = await rotated()
     world.hsms.lock(USER, AP)
     world.cloud.write(EU, STATE, 'damaged')
-    const { outcome, regions } = await loseSource(world, { takeOver: true })
-    expect([outcome, regions[0]?.findings[0]?.code, world.works(AP)]).toEqual([
-      'partial',
-      'STATE_UNUSABLE',
-      true,
-    ])
+    const { outcome, regions } = await failOverFromSource(world, { takeOver: true })
+    expect(outcome).toBe('partial')
+    expect(regions[0]?.findings[0]?.code).toBe('STATE_UNUSABLE')
+    expect(world.works(AP)).toBe(true)
     expect(world.cloud.read(EU, STATE) === 'damaged').toBe(true)
   })
 
@@ -267,16 +276,16 @@ describe('dr failover', () => {
       users: [...world.settings.users, { type: 'CU', name: 'added' }],
     }
     world.hsms.lock(USER, EU)
-    await loseSource(world)
+    await failOverFromSource(world)
     expect(world.calls.hsmWrites).toEqual([])
   })
 
   test('a failover sets nothing in a Region whose secret has an unknown password, and names the repair', async () => {
     const world = await rotated()
-    world.overwriteSecret(EU, OTHER)
-    await loseSource(world)
-    const failover = await loseSource(world, { retry: true })
-    expect(works(failover)).toEqual([false, true])
+    world.overwriteSecret(EU, OTHER_PASSWORD)
+    await failOverFromSource(world)
+    const failover = await failOverFromSource(world, { retry: true })
+    expect(worksByRegion(failover)).toEqual([false, true])
     expect(commandsIn(failover.next)).toContainEqual(
       expect.stringMatching(/repair .*--current-password/),
     )
@@ -286,32 +295,32 @@ describe('dr failover', () => {
 
   test("a failover's plan stops no applications for a password that it won't set", async () => {
     const world = await rotated()
-    world.overwriteSecret(EU, OTHER)
+    world.overwriteSecret(EU, OTHER_PASSWORD)
     world.hsms.lock(USER, AP)
-    await loseSource(world)
+    await failOverFromSource(world)
     expect(world.plans.at(-1)?.stages).toMatchObject([[{ region: AP, stops: true }]])
   })
 
   test('if only cold Regions are left, a failover names --start, and repairs one that a person has started', async () => {
     const world = await rotated(COLD)
-    const failover = await loseSource(world)
+    const failover = await failOverFromSource(world)
     expect(failover.outcome).not.toBe('done')
     expectScreen('failover-cold.txt', screenOfFailover(failover))
     world.hsms.add(B)
-    expect((await loseSource(world)).outcome).toBe('done')
+    expect((await failOverFromSource(world)).outcome).toBe('done')
     expect(world.works(EU)).toBe(true)
   })
 })
 
 test("a failover's screen warns of a cluster with one HSM, and of a copy that it can't see", async () => {
-  const failover = await loseSource(await rotated({ secrets: 'none' }))
+  const failover = await failOverFromSource(await rotated({ secrets: 'none' }))
   expectScreen('failover-notes.txt', screenOfFailover(failover))
 })
 
 test('without a secret, a failover says which Region still has the previous password', async () => {
   const world = await rotated({ secrets: 'none', settings: { stages: [[US]] } })
   await world.change('rotate', { pauseBefore: EU })
-  expect(textOf(screenOfFailover(await loseSource(world), true))).toContain(
+  expect(textOf(screenOfFailover(await failOverFromSource(world), true))).toContain(
     `get payments --region ${EU}`,
   )
 })

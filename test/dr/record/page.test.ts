@@ -17,9 +17,9 @@ import { AP, C, US } from '../../world/layout.js'
 import { rotated } from '../../world/world.js'
 import {
   COLD,
-  loseSource,
+  failBackToSource,
+  failOverFromSource,
   MINUTE,
-  returnSource,
   screenOfFailover,
   TWO_BY_TWO,
 } from '../outage-steps.js'
@@ -28,14 +28,14 @@ function screenOfFailback(result: FailbackResult): Block[] {
   return renderResults([result], failbackView())
 }
 
-test("a drill's record has the time until a cold Region worked, and the backup that it started from", async () => {
+test('an incident record has the time until a cold Region worked, and the backup that it started from', async () => {
   const world = await rotated({
     keys: COLD.keys,
     clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }],
   })
   const caller = await world.run((family) => identifyCaller(family, skipping(US)))
   let runs: RunRecord[] = []
-  async function record<T extends RecoveryResult>(
+  async function runAndRecord<T extends RecoveryResult>(
     command: RunRecord['command'],
     work: () => Promise<T>,
   ) {
@@ -47,30 +47,30 @@ test("a drill's record has the time until a cold Region worked, and the backup t
     ]
     const callers = [{ family: 'payments', result: caller }]
     const times = { startedAt, endedAt: isoTime(world.time.now()) }
-    const drill = recordRun(
+    const record = recordRun(
       runs,
       { ...facts, ...times, timeline },
       callers,
       [result],
       NO_GLOBAL_FLAGS,
     )
-    runs = runsOf(drill)
-    return { result, drill }
+    runs = runsOf(record)
+    return { result, record }
   }
 
-  const first = await record('failover', () => loseSource(world))
+  const first = await runAndRecord('failover', () => failOverFromSource(world))
   expectScreen('failover.txt', screenOfFailover(first.result))
   await world.time.pass(10 * MINUTE)
   world.hsms.add(C)
-  const second = await record('failover', () => loseSource(world))
-  const back = await record('failback', () => returnSource(world))
-  expectScreen('failback.txt', screenOfFailback(back.result))
+  const second = await runAndRecord('failover', () => failOverFromSource(world))
+  const failback = await runAndRecord('failback', () => failBackToSource(world))
+  expectScreen('failback.txt', screenOfFailback(failback.result))
 
-  const { drill } = back
-  expect(first.drill.families[0]?.regions[0]?.secondsUntilWorking).toBeLessThan(10)
-  expect(second.drill.families[0]?.regions[1]?.secondsUntilWorking).toBeGreaterThan(600)
-  const page = renderIncidentPage(drill)
-  expect(parseRecord(extractRecordJson(page) ?? {})).toEqual(drill)
+  const { record } = failback
+  expect(first.record.families[0]?.regions[0]?.secondsUntilWorking).toBeLessThan(10)
+  expect(second.record.families[0]?.regions[1]?.secondsUntilWorking).toBeGreaterThan(600)
+  const page = renderIncidentPage(record)
+  expect(parseRecord(extractRecordJson(page) ?? {})).toEqual(record)
   expectScreen(
     'drill.html',
     /<main>.*(?=<script)/s.exec(page)?.[0].replace(VERSION, 'VERSION') ?? '',
