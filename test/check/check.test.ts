@@ -30,7 +30,7 @@ import {
   USER,
 } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
-import { rotated, World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const DAY_MS = 86_400_000
 const OTHER = new Secret('another-password')
@@ -44,7 +44,7 @@ describe('logins', () => {
     ['cloudhsm-cli', 3],
     ['cmu', 4],
   ] as const)("a healthy check without keys with %s logs in once on each target, changes nothing, and doesn't read the admin's password", async (utility, targets) => {
-    const world = await rotated({ utility })
+    const world = await rotatedWorld({ utility })
     const revision = world.state(EU)?.revision
     const result = await check(world, { keys: false })
     expect(summary(result)).toEqual(['ready'])
@@ -59,7 +59,7 @@ describe('logins', () => {
     ['known', /refused the password of \w+\n {2}\| HSM Error: RET_USER_LOGIN_FAILURE$/],
     ['nonsense', /^the login of \w+ failed on .*\n {2}\| Twas brillig/],
   ] as const)('with %s words, a failed login is quoted, and counts all the same', async (errorTexts, said) => {
-    const world = await rotated({ switches: { errorTexts } })
+    const world = await rotatedWorld({ switches: { errorTexts } })
     world.hsms.setPassword(USER, OTHER, EU)
     expect((await check(world)).findings[0]?.message.toJSON()).toMatch(said)
     expect((await check(world)).findings[0]?.message.headline).toMatch(/^an earlier login/)
@@ -82,13 +82,13 @@ describe('logins', () => {
     'lock',
     'deleteUser',
   ] as const)("a Region doesn't work after %s on one of its HSMs", async (harm) => {
-    const world = await rotated({ switches: { cliLoginRefusedByOne: 'success' } })
+    const world = await rotatedWorld({ switches: { cliLoginRefusedByOne: 'success' } })
     world.hsms[harm](USER, world.hsms.in(US)[1]?.hsmId)
     expect(works(await check(world))).toEqual([false, true, true])
   })
 
   test('a check makes no login where a lease runs', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.calls.at({ name: 'login' }, 'kill-before')
     await world.startChange('rotate', { skip: skipping(AP) }).stopped()
     world.calls.all.length = 0
@@ -103,7 +103,7 @@ describe('logins', () => {
   })
 
   test("a check makes no login where it couldn't write a refusal", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.calls.at({ name: 'PutSecretValue', region: EU }, 'deny', 'always')
     expect(summary(await check(world, { adminLogin: true }))).toEqual([
       'unknown',
@@ -113,7 +113,7 @@ describe('logins', () => {
   })
 
   test("a check that a rotation overtakes writes nothing, and couldn't tell", async () => {
-    const world = await rotated({ clusters: [SOURCE] })
+    const world = await rotatedWorld({ clusters: [SOURCE] })
     world.calls.at({ name: 'listUsers' }, 'suspend')
     const slow = await world.start((family) => checkFamily(family)).stopped()
     await world.change('rotate')
@@ -127,21 +127,21 @@ describe('logins', () => {
   })
 
   test('if every HSM of a cluster is skipped, the step skips none', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     const skip = skipping(...world.hsms.in(EU).map(({ hsmId }) => hsmId))
     const { state, next } = await check(world, { skip })
     expect([state, commandsIn(next)]).toEqual(['unknown', ['lockstep check payments']])
   })
 
   test('a lock is reported with every HSM that has it', async () => {
-    const world = await rotated({ utility: 'cmu', clusters: [{ region: US, hsms: 2 }] })
+    const world = await rotatedWorld({ utility: 'cmu', clusters: [{ region: US, hsms: 2 }] })
     world.hsms.lock(USER, US)
     const [finding] = (await check(world)).findings
     for (const { hsmId } of world.hsms.in(US)) expect(JSON.stringify(finding)).toContain(hsmId)
   })
 
   test("a Region whose admin is locked or missing works, but isn't ready", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.hsms.lock(ADMIN, EU)
     world.hsms.deleteUser(ADMIN, AP)
     const result = await check(world)
@@ -164,7 +164,7 @@ describe('logins', () => {
   })
 
   test("an outdated admin's password is an error with --admin-login, and stays one", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.hsms.setPassword(ADMIN, OTHER, EU)
     expect(summary(await check(world, { adminLogin: true }))).toEqual([
       'not-ready',
@@ -223,7 +223,7 @@ describe('readiness', () => {
       (world) => world.overwriteSecret(EU, OTHER),
     ],
   ])("a Region that %s isn't ready, and the others are", async (_, code, isWorking, harm) => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     await harm(world)
     const result = await check(world)
     expect(summary(result)).toContain(`error ${code} ${EU}`)
@@ -232,7 +232,7 @@ describe('readiness', () => {
   })
 
   test("during a pause every Region works, but those that it hasn't reached aren't ready", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     await world.change('rotate', { pauseBefore: EU })
     const result = await check(world)
     expect(summary(result)).toEqual([
@@ -244,7 +244,7 @@ describe('readiness', () => {
   })
 
   test("an admin's secret in another Region is an error, and a prompt is a note", async () => {
-    const world = await rotated({ clusters: [SOURCE, STANDBY] })
+    const world = await rotatedWorld({ clusters: [SOURCE, STANDBY] })
     const { ARN } = world.cloud.send(US, 'DescribeSecret', { SecretId: ADMIN_SECRET }) as {
       ARN: string
     }
@@ -267,7 +267,7 @@ describe('readiness', () => {
   })
 
   test('a replica outside the family is a note', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.cloud.send(US, 'ReplicateSecretToRegions', {
       SecretId: world.secretOf(),
       AddReplicaRegions: [{ Region: 'eu-north-1' }],
@@ -276,7 +276,7 @@ describe('readiness', () => {
   })
 
   test('a replica that AWS reports as failed is an error', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     // It fails because that Region has a secret with this name.
     world.cloud.send(US, 'ReplicateSecretToRegions', {
       SecretId: ADMIN_SECRET,
@@ -287,7 +287,7 @@ describe('readiness', () => {
   })
 
   test('a password is overdue only once a daily job has had its time', async () => {
-    const world = await rotated({ settings: { everyMs: 30 * DAY_MS } })
+    const world = await rotatedWorld({ settings: { everyMs: 30 * DAY_MS } })
     await world.time.pass(31 * DAY_MS)
     expect(summary(await check(world))).toEqual(['ready'])
     await world.time.pass(DAY_MS)
@@ -296,25 +296,25 @@ describe('readiness', () => {
 
   test('a kmsuser that only the source has is a note', async () => {
     const users = [{ type: 'CU' as const, name: 'kmsuser', password: 'password-of-kms' }]
-    const world = await rotated({ clusters: [{ ...SOURCE, users }, STANDBY] })
+    const world = await rotatedWorld({ clusters: [{ ...SOURCE, users }, STANDBY] })
     expect(summary(await check(world))).toEqual(['ready', 'note USERS_DIFFER'])
   })
 
   test('a clone in a new Region is an error, but silence there is a note', async () => {
-    const world = await rotated({ clusters: [SOURCE, { ...STANDBY, unlisted: true }] })
+    const world = await rotatedWorld({ clusters: [SOURCE, { ...STANDBY, unlisted: true }] })
     expect(summary(await check(world))).toEqual(['not-ready', 'error CLONE_NOT_LISTED'])
     world.setLost(EU)
     expect(summary(await check(world))).toEqual(['ready', 'note NOT_CHECKED'])
   })
 
   test("a family whose clusters aren't clones isn't ready", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     Object.assign(world.hsms.fleet.clusters[1] ?? {}, { mode: 'NON_FIPS' })
     expect(summary(await check(world))).toEqual(['not-ready', 'error NOT_A_CLONE'])
   })
 
   test('a check names an origin outside search-regions', async () => {
-    const world = await rotated({
+    const world = await rotatedWorld({
       clusters: [{ ...SOURCE, unlisted: true }, STANDBY],
       settings: { searchRegions: [EU] },
     })
@@ -324,13 +324,13 @@ describe('readiness', () => {
   })
 
   test('a cluster with one HSM is ready, with a note', async () => {
-    const { state, findings } = await check(await rotated())
+    const { state, findings } = await check(await rotatedWorld())
     expect(state).toBe('ready')
     expect(findings).toMatchObject([EU, AP].map((region) => ({ code: 'ONE_HSM', region })))
   })
 
   test("after a failed delivery, a check doesn't say that the stopped Region works, nor that it saw the applications' copy", async () => {
-    const world = await rotated({ secrets: 'none', hooks: true, settings: { stages: [[US]] } })
+    const world = await rotatedWorld({ secrets: 'none', hooks: true, settings: { stages: [[US]] } })
     world.calls.failAfterChange(US)
     await world.change('rotate')
     const result = await check(world)
@@ -348,7 +348,7 @@ describe('readiness', () => {
   })
 
   test('a skipped Region gets no call', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     expect((await check(world, { skip: skipping(US) })).regions.map(({ state }) => state)).toEqual([
       'unknown',
       'ready',
@@ -358,14 +358,14 @@ describe('readiness', () => {
   })
 
   test('a check finds the Region that lacks a key', async () => {
-    const world = await rotated({ keys: [{ label: 'signing', owner: USER }] })
+    const world = await rotatedWorld({ keys: [{ label: 'signing', owner: USER }] })
     expect(summary(await check(world))).toEqual(['ready'])
     world.hsms.in(EU)[0]?.hsm.keys.clear()
     expect(summary(await check(world))).toEqual(['not-ready', `error KEYS_MISSING ${EU}`])
   })
 
   test('a check finds a pair without its public key, and JSON names every missing key', async () => {
-    const world = await rotated({ keys: [{ label: 'signing', owner: USER, count: 40 }] })
+    const world = await rotatedWorld({ keys: [{ label: 'signing', owner: USER, count: 40 }] })
     for (const { hsm } of world.hsms.in(EU))
       for (const [reference, { attributes }] of hsm.keys)
         if (attributes['class'] === 'public-key') hsm.keys.delete(reference)
@@ -379,7 +379,7 @@ describe('readiness', () => {
     ['the inactive user', 'app_standby', 'note'],
     ['the applications', USER, 'error'],
   ])('a check finds a key that is not shared with %s', async (_, owner, severity) => {
-    const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
+    const world = await rotatedWorld({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
     for (const region of [US, EU, AP]) world.hsms.makeKey(region, 'new', { owner })
     const { findings } = await check(world)
     const unshared = findings.filter(({ code }) => code === 'KEYS_MISSING')
@@ -387,7 +387,7 @@ describe('readiness', () => {
   })
 
   test('a check asks to share a key that is shared on only some HSMs, and not to copy it', async () => {
-    const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
+    const world = await rotatedWorld({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
     world.hsms.shareKeys([], world.hsms.in(US)[1]?.hsmId)
     const result = await check(world)
     expect(summary(result)).toEqual(['not-ready', `error KEYS_MISSING ${US}`])
@@ -395,7 +395,7 @@ describe('readiness', () => {
   })
 
   test('a check tells two keys with one label apart, and suggests no command that copies one', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     for (const region of [EU, AP]) world.hsms.makeKey(region, 'signing', { seed: region })
     const result = await check(world, { skip: skipping(US) })
     expect(summary(result)).toEqual([
@@ -408,7 +408,9 @@ describe('readiness', () => {
   })
 
   test("--keys with CMU couldn't tell", async () => {
-    const { state, notChecked } = await check(await rotated({ utility: 'cmu' }), { keys: true })
+    const { state, notChecked } = await check(await rotatedWorld({ utility: 'cmu' }), {
+      keys: true,
+    })
     expect([state, notChecked[0]]).toEqual(['unknown', 'keys'])
   })
 })
@@ -420,7 +422,7 @@ describe('keys', () => {
     ['an attribute of use', { sign: false }, 'sign=false'],
     ['its label', { label: 'old' }, 'renamed'],
   ])("a family isn't ready if a clone's key differs in %s", async (_, changes, said) => {
-    const world = await rotated(WITH_KEY)
+    const world = await rotatedWorld(WITH_KEY)
     world.hsms.setAttributes({ sign: true })
     world.hsms.setAttributes(changes, EU)
     const result = await check(world)
@@ -431,7 +433,7 @@ describe('keys', () => {
   })
 
   test('a copy with another reference is compared with its original', async () => {
-    const world = await rotated(WITH_KEY)
+    const world = await rotatedWorld(WITH_KEY)
     for (const { hsm } of world.hsms.in(EU))
       hsm.keys = new Map([...hsm.keys.values()].map((key) => ['0x1', { ...key, reference: '0x1' }]))
     world.hsms.setAttributes({ sign: true }, EU)
@@ -439,14 +441,14 @@ describe('keys', () => {
   })
 
   test('only the cluster whose HSMs disagree on an attribute is blamed for it', async () => {
-    const world = await rotated(WITH_KEY)
+    const world = await rotatedWorld(WITH_KEY)
     world.hsms.setAttributes({ sign: true })
     world.hsms.setAttributes({ sign: false }, world.hsms.in(US)[1]?.hsmId)
     expect(summary(await check(world))).toEqual(['not-ready', `error KEYS_DIFFER ${US}`])
   })
 
   test("keys without a check value cause no note, and aren't taken for renamed", async () => {
-    const world = await rotated(WITH_KEY)
+    const world = await rotatedWorld(WITH_KEY)
     world.hsms.setAttributes({ 'check-value': '' })
     expect(summary(await check(world))).toEqual(['ready'])
     world.hsms.setAttributes({ label: 'other' }, EU)
@@ -454,7 +456,7 @@ describe('keys', () => {
   })
 
   test('a share outside the family that only one cluster has is a note', async () => {
-    const world = await rotated(WITH_KEY)
+    const world = await rotatedWorld(WITH_KEY)
     world.hsms.shareKeys(['outsider'], EU)
     expect(summary(await check(world))).toEqual(['ready', `note KEYS_DIFFER ${EU}`])
   })
@@ -474,7 +476,7 @@ describe('keys', () => {
   })
 
   test("a new key has its own metric, and doesn't hide later trouble", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     expect(alarmsOf(await check(world))).toEqual([0, 0])
     world.hsms.makeKey(EU, 'new')
     expect(alarmsOf(await check(world))).toEqual([0, 1])
@@ -485,7 +487,7 @@ describe('keys', () => {
   })
 
   test('keys that change too fast to be listed set only the metric for keys', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.calls.at({ name: 'listKeys', region: EU }, () => {
       throw new HsmFailure('busy', [], { region: EU, clusterId: B, hsmIds: [] })
     })
@@ -494,13 +496,13 @@ describe('keys', () => {
   })
 
   test('a Region whose alternating user sees no key needs attention', async () => {
-    const world = await rotated({ ...WITH_KEY, alternate: true })
+    const world = await rotatedWorld({ ...WITH_KEY, alternate: true })
     world.hsms.shareKeys([], EU)
     expect(alarmsOf(await check(world))).toEqual([1, 1])
   })
 
   test('a check stops listing when a rotation begins, and both end without an alarm', async () => {
-    const world = await rotated({
+    const world = await rotatedWorld({
       users: [USER, 'b', 'c', 'd'],
       settings: { waitForLogoutMs: 15_000 },
     })
@@ -523,7 +525,7 @@ describe('keys', () => {
 })
 
 test("the metrics have a failover's age, and say that lost and cold Regions aren't in service", async () => {
-  const world = await rotated({ clusters: [SOURCE, STANDBY, { region: AP, hsms: 0 }] })
+  const world = await rotatedWorld({ clusters: [SOURCE, STANDBY, { region: AP, hsms: 0 }] })
   await world.run((family) => failOverOne(family, { lost: [US], confirm: async () => true }))
   const result = await check(world)
   const checkedAt = isoTime(Date.parse(result.outage?.at ?? '') + DAY_MS)
@@ -548,7 +550,7 @@ describe('the inactive alternating user', () => {
     undefined,
     false,
   ])('its refusal costs one login, and leads to a rotation (keys: %s)', async (keys) => {
-    const world = await rotated(LAYOUT)
+    const world = await rotatedWorld(LAYOUT)
     await world.change('rotate')
     world.hsms.setPassword(INACTIVE, OTHER, EU)
     await check(world, { keys })
@@ -561,7 +563,7 @@ describe('the inactive alternating user', () => {
   })
 
   test("a repair comes first if the applications' user is refused too", async () => {
-    const world = await rotated(LAYOUT)
+    const world = await rotatedWorld(LAYOUT)
     await world.change('rotate')
     world.hsms.setPassword(INACTIVE, OTHER, EU)
     world.hsms.setPassword(USER, OTHER, AP)
@@ -580,7 +582,7 @@ describe.each([
   ['a Region with only backups', ONLY_BACKUPS],
 ])('%s', (_, layout) => {
   test('a cold Region is ready with a backup, even an old one', async () => {
-    const world = await rotated(layout)
+    const world = await rotatedWorld(layout)
     await world.time.pass(100 * DAY_MS)
     expect(summary(await check(world))).toEqual(['ready', `note OLD_BACKUP ${EU}`])
   })
@@ -592,13 +594,13 @@ describe.each([
       { backupId: 'backup-zzzzzzzzzzz', clusterId: 'cluster-zzzzzzzzzzz', copy: null },
     ],
   ])("a cold Region whose backups are %s isn't ready", async (_, change) => {
-    const world = await rotated(layout)
+    const world = await rotatedWorld(layout)
     world.hsms.allBackups = world.hsms.allBackups.map((backup) => ({ ...backup, ...change }))
     expect(summary(await check(world))).toEqual(['not-ready', `error NO_BACKUP ${EU}`])
   })
 
   test("a cold Region needs the admin's secret, and the password in its own state", async () => {
-    const world = await rotated(layout)
+    const world = await rotatedWorld(layout)
     deleteSecret(world, ADMIN_SECRET)
     emptySecret(world, STATE)
     expect(summary(await check(world))).toEqual([
@@ -609,13 +611,13 @@ describe.each([
   })
 
   test("a family isn't ready if only a cold Region was checked", async () => {
-    expect((await check(await rotated(layout), { skip: skipping(US) })).state).toBe('unknown')
+    expect((await check(await rotatedWorld(layout), { skip: skipping(US) })).state).toBe('unknown')
   })
 })
 
 describe('several families', () => {
   test("one family's mistake doesn't stop the check of the others", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     const mistake = new LockstepError('SETTINGS_INVALID', 'lockstep.yaml:9: unknown key "usres"')
     const families = await world.run(async (family) => {
       const open = async (name: string) => (name === 'billing' ? Promise.reject(mistake) : family)
@@ -629,7 +631,7 @@ describe('several families', () => {
   })
 
   test('families that share a refused admin cost one failed login, even with --retry', async () => {
-    const world = await rotated({ clusters: [SOURCE] })
+    const world = await rotatedWorld({ clusters: [SOURCE] })
     world.hsms.setPassword(ADMIN, OTHER)
     await world.run(async (family) => {
       const families = await Families.open(['a', 'b', 'c'], async () => family)
@@ -640,7 +642,7 @@ describe('several families', () => {
 })
 
 test('in an outage, the screen and the page show which Regions work, and the page who checked', async () => {
-  const world = await rotated({ settings: { everyMs: 90 * DAY_MS } })
+  const world = await rotatedWorld({ settings: { everyMs: 90 * DAY_MS } })
   world.setLost(US)
   world.hsms.lock(USER, AP)
   const report = {
@@ -655,7 +657,7 @@ test('in an outage, the screen and the page show which Regions work, and the pag
 })
 
 test("the metrics report an overdue password, and nothing about a lost Region's logins", async () => {
-  const world = await rotated({ settings: { everyMs: 90 * DAY_MS } })
+  const world = await rotatedWorld({ settings: { everyMs: 90 * DAY_MS } })
   await world.time.pass(100 * DAY_MS)
   world.setLost(US)
   const report = { checkedAt: isoTime(world.time.now()), families: [await check(world)] }
@@ -680,7 +682,7 @@ describe('what needs attention', () => {
   })
 
   test('a killed run does once its lease has ended, and its stopped Region shows at once', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     world.calls.at({ name: 'setPassword' }, 'kill-before')
     await world.startChange('rotate').stopped()
     const { needsAttention, regions } = await check(world)
@@ -695,7 +697,7 @@ describe('what needs attention', () => {
   })
 
   test('a Region that refuses its password does, also during a planned pause', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     await world.change('rotate', { pauseBefore: EU })
     world.hsms.setPassword(USER, OTHER, EU)
     expect((await check(world)).needsAttention).toBe(true)

@@ -22,7 +22,7 @@ import { stepText } from '../assertions/screens.js'
 import { projectPath } from '../harness/project.js'
 import { ADMIN_STATE, AP, EU, STATE, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
-import { rotated, World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const FIXTURES = readdirSync(projectPath('fixtures/formats'))
 
@@ -55,7 +55,7 @@ describe('a state', () => {
     'rollback',
     'failover',
   ] as const)('of a newer format says to upgrade, and "%s --take-over" leaves it alone', async (name) => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     const newer = writeNewer(world, STATE)
     const { code, remedy } = await errorOf(world.change(name, { takeOver: true }))
     expect([code, stepText(remedy)]).toEqual(['STATE_UNUSABLE', expect.stringContaining('Upgrade')])
@@ -65,7 +65,7 @@ describe('a state', () => {
   })
 
   test("of a newer format isn't replaced by the admins' rotation, or a run that was under way", async () => {
-    const world = await rotated({ secondAdmin: true })
+    const world = await rotatedWorld({ secondAdmin: true })
     let newer = ''
     world.calls.at({ name: 'setPassword', region: US }, () => {
       newer = writeNewer(world, STATE)
@@ -79,7 +79,7 @@ describe('a state', () => {
   })
 
   test("of a newer format doesn't keep a failover from repairing another Region", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     writeNewer(world, STATE)
     world.hsms.lock(USER, US)
     await world.run((family) => failOverOne(family, { lost: [AP], confirm: world.confirm }))
@@ -87,7 +87,7 @@ describe('a state', () => {
   })
 
   test('with a forged format is repaired once it has been emptied', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     writeNewer(world, STATE)
     world.cloud.write(EU, STATE, '{}')
     expect((await world.change('repair')).outcome).toBe('done')

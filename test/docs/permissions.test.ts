@@ -18,7 +18,7 @@ import { projectPath } from '../harness/project.js'
 import { change } from '../world/changes.js'
 import { ADMIN_SECRET, EU, FIRST_PASSWORD, STATE, US, USER } from '../world/layout.js'
 import { asFamilies, failBackOne, failOverOne } from '../world/recovery.js'
-import { rotated, World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 /** Each kind of access with the call that needs it. An earlier one includes the later ones. */
 const ACCESS = [
@@ -88,7 +88,7 @@ async function worldFor(command: string): Promise<World> {
     world.cloud.write(US, STATE, '{}')
     return world
   }
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   if (command === 'users list') world.hsms.lock(USER, EU)
   if (command === 'repair' || command.startsWith('dr ')) {
     world.calls.at({ name: 'before-change', region: EU }, 'kill-after')

@@ -31,7 +31,7 @@ import {
   USER,
 } from '../world/layout.js'
 import { asFamilies, failBackOne, failOverOne } from '../world/recovery.js'
-import { rotated, World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const DAY_MS = 86_400_000
 const FAILBACK = 'lockstep dr failback payments'
@@ -66,7 +66,7 @@ async function readLostRegions(world: World) {
  * Returns a world that has failed over from `US`, and whose standby has made the key `new` since.
  */
 async function failedOverWorld(layout: Layout = {}): Promise<World> {
-  const world = await rotated({ hooks: true, settings: { everyMs: DAY_MS }, ...layout })
+  const world = await rotatedWorld({ hooks: true, settings: { everyMs: DAY_MS }, ...layout })
   await failOverFrom(world, [US], { reason: 'INC-4411' })
   world.hsms.makeKey(EU, 'new', { owner: world.published(EU)[0]?.user.name ?? USER })
   return world
@@ -107,7 +107,7 @@ describe('while a family is failed over', () => {
 
   test('a job may end its stage, but begins no other, even if the takeover is declined', async () => {
     const settings = { everyMs: DAY_MS, stages: [[EU]], bakeTimeMs: 600_000 }
-    const world = await rotated({ ...TWO_REGIONS, hooks: true, settings })
+    const world = await rotatedWorld({ ...TWO_REGIONS, hooks: true, settings })
     await world.time.pass(DAY_MS)
     const job = startJob(world)
     await world.time.pass(60_000)
@@ -117,7 +117,7 @@ describe('while a family is failed over', () => {
   })
 
   test("the status and a check don't wait for a lost Region, and lead to the failback", async () => {
-    const world = await rotated({ hooks: true, settings: { everyMs: DAY_MS } })
+    const world = await rotatedWorld({ hooks: true, settings: { everyMs: DAY_MS } })
     await world.change('rotate', { pauseBefore: EU })
     await failOverFrom(world, [US], { reason: 'INC-4411' })
     world.calls.latencyMs = ({ region }) => (region === US ? DAY_MS : 50)
@@ -178,7 +178,7 @@ describe('while a family is failed over', () => {
   })
 
   test('a failback ends the outage of a Region that was removed from lockstep.yaml', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     await failOverFrom(world, [AP])
     const [source, standby] = world.settings.members
     world.settings = { ...world.settings, regions: [US, EU], members: [source, standby ?? source] }
@@ -190,7 +190,7 @@ describe('while a family is failed over', () => {
 
 describe('a failover', () => {
   test('needs --lost only the first time, and a dry run does not count', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     await failOverFrom(world, [US], { dryRun: true })
     expect((await errorOf(failOverFrom(world, []))).code).toBe('USAGE')
     await failOverFrom(world, [US])
@@ -199,7 +199,7 @@ describe('a failover', () => {
   })
 
   test('there, back and there again leaves the Region lost that was named last', async () => {
-    const world = await rotated(TWO_REGIONS)
+    const world = await rotatedWorld(TWO_REGIONS)
     for (const region of [US, EU, US]) {
       await failOverFrom(world, [region])
       expect(await readLostRegions(world)).toEqual([region])
@@ -209,7 +209,7 @@ describe('a failover', () => {
   })
 
   test('refuses to start a Region that it remembers as lost', async () => {
-    const world = await rotated({ clusters: COLD_STANDBY })
+    const world = await rotatedWorld({ clusters: COLD_STANDBY })
     await failOverFrom(world, [EU])
     expect((await errorOf(failOverFrom(world, [], { start: [EU] }))).code).toBe('USAGE')
   })
@@ -220,7 +220,7 @@ describe('a failover', () => {
   })
 
   test("that can write no state makes no login, and says that jobs aren't held", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.calls.at({ name: 'PutSecretValue' }, 'deny', 'always')
     const { outcome, findings } = await failOverFrom(world, [US])
     expect(outcome).toBe('partial')
@@ -229,7 +229,7 @@ describe('a failover', () => {
   })
 
   test('tries a remembered refusal once more, and stops nothing if the password works', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     const [{ password } = { password: MANUAL_PASSWORD }] = world.published(EU)
     world.hsms.setPassword(USER, MANUAL_PASSWORD, EU)
     expect((await world.run(checkFamily)).state).toBe('not-ready')
@@ -263,7 +263,7 @@ describe('a failover', () => {
   })
 
   test("with CMU doesn't say that a user works which it has just created", async () => {
-    const world = await rotated({ clusters: COLD_STANDBY, utility: 'cmu' })
+    const world = await rotatedWorld({ clusters: COLD_STANDBY, utility: 'cmu' })
     world.cloud.onHsmChanged = () => world.hsms.deleteUser(USER, EU)
     const { outcome, regions } = await failOverFrom(world, [US], { start: [EU] })
     expect(outcome).toBe('partial')
@@ -272,7 +272,7 @@ describe('a failover', () => {
   })
 
   test("doesn't say that a started cluster works whose user has no key", async () => {
-    const world = await rotated({ clusters: COLD_STANDBY })
+    const world = await rotatedWorld({ clusters: COLD_STANDBY })
     world.hsms.makeKey(US, 'newer than the backup')
     for (const start of [[EU], []]) {
       const { outcome, regions, next } = await failOverFrom(world, [US], { start })
@@ -285,7 +285,10 @@ describe('a failover', () => {
   })
 
   test('whose cluster has only one HSM is followed by --start', async () => {
-    const world = await rotated({ clusters: COLD_STANDBY, keys: [{ label: 'old', owner: USER }] })
+    const world = await rotatedWorld({
+      clusters: COLD_STANDBY,
+      keys: [{ label: 'old', owner: USER }],
+    })
     world.setLost(US)
     world.hsms.add(B)
     const results = [await failOverFrom(world, [US]), await world.run(readStatus)]
@@ -355,7 +358,7 @@ describe('a failback', () => {
 
   test("isn't done if a Region that had the traffic is cold again, since keys may be there", async () => {
     const clusters = [...COLD_STANDBY, { region: AP, hsms: 1 }]
-    const world = await rotated({ clusters, keys: [{ label: 'old', owner: USER }] })
+    const world = await rotatedWorld({ clusters, keys: [{ label: 'old', owner: USER }] })
     await failOverFrom(world, [US], { start: [EU] })
     await failOverFrom(world, [US, AP])
     for (const { hsmId } of world.hsms.in(EU)) world.hsms.remove(hsmId)
@@ -446,7 +449,7 @@ describe('a failback', () => {
 
   test("gives a started cluster the inactive user's keys", async () => {
     const keys = [{ label: 'old', owner: USER, sharedWith: [INACTIVE] }]
-    const world = await rotated({ clusters: COLD_STANDBY, alternate: true, keys })
+    const world = await rotatedWorld({ clusters: COLD_STANDBY, alternate: true, keys })
     world.hsms.makeKey(US, 'customers', { owner: INACTIVE })
     await world.change('rotate')
     await failOverFrom(world, [US], { start: [EU] })

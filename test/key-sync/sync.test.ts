@@ -12,7 +12,7 @@ import { skipping } from '../harness/skip.js'
 import { callNumbers } from '../world/each-call.js'
 import { ADMIN_SECRET, AP, EU, INACTIVE, type Layout, US, USER } from '../world/layout.js'
 import { asFamilies } from '../world/recovery.js'
-import { rotated, World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const LABELS = ['aes', 'pair', 'pair']
 
@@ -33,7 +33,7 @@ function sync(...args: Parameters<typeof startSync>): Promise<KeySyncResult> {
 
 /** Returns a rotated world in which only one Region has the keys of `LABELS`. */
 async function withNewKeys(region = US, layout?: Layout): Promise<World> {
-  const world = await rotated(layout)
+  const world = await rotatedWorld(layout)
   world.hsms.makeKey(region, 'aes')
   world.hsms.makeKey(region, 'pair', { isPair: true })
   return world
@@ -168,7 +168,7 @@ describe('keys sync', () => {
   })
 
   test("copies a second key with a label only for a person, who sees the key's users", async () => {
-    const world = await rotated({
+    const world = await rotatedWorld({
       users: [USER, 'outsider'],
       settings: { users: [{ type: 'CU', name: USER }] },
       keys: [{ label: 'card', type: 'aes', owner: USER }],
@@ -185,7 +185,7 @@ describe('keys sync', () => {
   })
 
   test('holds back a key whose label was unique only while a person read the plan', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.hsms.makeKey(US, 'card')
     async function confirm(): Promise<boolean> {
       for (const region of [US, EU]) world.hsms.makeKey(region, 'card', { seed: 'twin' })
@@ -196,7 +196,7 @@ describe('keys sync', () => {
   })
 
   test('names a renamed key, and copies neither it nor the key that has taken its label', async () => {
-    const world = await rotated({ keys: [{ label: 'card', type: 'aes', owner: USER }] })
+    const world = await rotatedWorld({ keys: [{ label: 'card', type: 'aes', owner: USER }] })
     world.hsms.setAttributes({ label: 'old' }, US)
     world.hsms.makeKey(US, 'card', { seed: 'successor' })
     const { outcome, findings } = await sync(world)
@@ -205,7 +205,7 @@ describe('keys sync', () => {
   })
 
   test("doesn't bring two Regions' different keys with one label together in a third", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     for (const region of [US, EU]) world.hsms.makeKey(region, 'aes', { seed: region })
     expect((await sync(world, { from: [US, EU] })).outcome).toBe('partial')
     expect(labels(world)).toEqual([['aes'], ['aes'], ['aes']])
@@ -229,7 +229,7 @@ describe('keys sync', () => {
   })
 
   test("isn't done while the applications' alternating user sees no key", async () => {
-    const { outcome, findings } = await sync(await rotated({ alternate: true, keys: [] }))
+    const { outcome, findings } = await sync(await rotatedWorld({ alternate: true, keys: [] }))
     expect([outcome, findings[0]?.message.headline]).toEqual([
       'partial',
       expect.stringContaining('sees no key'),
@@ -342,7 +342,7 @@ describe('keys sync', () => {
   })
 
   test('logs out when a lease appears, so that the rotation succeeds', async () => {
-    const world = await rotated({ settings: { waitForLogoutMs: 10_000 } })
+    const world = await rotatedWorld({ settings: { waitForLogoutMs: 10_000 } })
     for (let count = 0; count < 500; count++) world.hsms.makeKey(US, `key-${count}`)
     const process = startSync(world)
     await world.time.pass(3000)
@@ -357,11 +357,11 @@ describe('keys sync', () => {
   })
 
   test('needs CloudHSM CLI, and two running clusters', async () => {
-    expect((await errorOf(sync(await rotated({ utility: 'cmu' })))).code).toBe('USAGE')
+    expect((await errorOf(sync(await rotatedWorld({ utility: 'cmu' })))).code).toBe('USAGE')
     const clusters = [
       { region: US, hsms: 1 },
       { region: EU, hsms: 0 },
     ]
-    expect((await errorOf(sync(await rotated({ clusters })))).code).toBe('USAGE')
+    expect((await errorOf(sync(await rotatedWorld({ clusters })))).code).toBe('USAGE')
   })
 })

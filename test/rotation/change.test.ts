@@ -27,7 +27,7 @@ import {
   USER,
 } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
-import { rotated, World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const ALL = [US, EU, AP]
 const OTHER_PASSWORD = new Secret('another-password')
@@ -75,7 +75,7 @@ function withCurrentPassword(world: World, password: Secret): Partial<ChangeOpti
  * secret.
  */
 async function worldChangedByHand(layout: Layout = {}): Promise<World> {
-  const world = await rotated({ hooks: true, ...layout })
+  const world = await rotatedWorld({ hooks: true, ...layout })
   world.hsms.setPassword(USER, OTHER_PASSWORD)
   if (world.settings.secret) for (const region of ALL) world.overwriteSecret(region, OTHER_PASSWORD)
   return world
@@ -202,7 +202,7 @@ describe('a rotation', () => {
   })
 
   test("publishes a cold Region's secret, and a repair sets its cluster once that has started", async () => {
-    const world = await rotated(withClone({ hsms: 0 }))
+    const world = await rotatedWorld(withClone({ hsms: 0 }))
     world.hsms.add(B)
     expect((await world.run(readStatus)).regions[1]).toMatchObject({ state: 'behind' })
     await world.change('repair')
@@ -269,7 +269,7 @@ describe('with CMU', () => {
     ['at once', false],
     ['after a check', true],
   ])('a repair %s writes only to the HSM that refuses, and applications stay logged in on the others', async (_, checks) => {
-    const world = await rotated(withClone({}, { utility: 'cmu', hooks: true }))
+    const world = await rotatedWorld(withClone({}, { utility: 'cmu', hooks: true }))
     const { hsmId } = world.hsms.add(B)
     world.hsms.setPassword(USER, OTHER_PASSWORD, hsmId)
     if (checks) for (const _ of [1, 2]) await world.run(checkFamily)
@@ -281,7 +281,7 @@ describe('with CMU', () => {
   })
 
   test('a cluster that loses its password during a repair costs at most one failed login on each HSM', async () => {
-    const world = await rotated({ utility: 'cmu' })
+    const world = await rotatedWorld({ utility: 'cmu' })
     world.calls.at({ name: 'login', user: ADMIN }, () =>
       world.hsms.setPassword(USER, OTHER_PASSWORD, US),
     )
@@ -294,7 +294,7 @@ describe('with CMU', () => {
     USER,
     ADMIN,
   ])("checks don't lock %s on a series of new HSMs that all refuse", async (user) => {
-    const world = await rotated(withClone({ hsms: 1 }, { utility: 'cmu' }))
+    const world = await rotatedWorld(withClone({ hsms: 1 }, { utility: 'cmu' }))
     world.hsms.setPassword(user, OTHER_PASSWORD, EU)
     for (const _ of [1, 2, 3, 4, 5]) {
       await world.run((family) => checkFamily(family, { adminLogin: true }))
@@ -306,7 +306,7 @@ describe('with CMU', () => {
   })
 
   test("an HSM's replacement doesn't inherit its refusal of the applications' password", async () => {
-    const world = await rotated({ utility: 'cmu', hooks: true })
+    const world = await rotatedWorld({ utility: 'cmu', hooks: true })
     const { hsmId } = world.hsms.add(B)
     world.hsms.setPassword(USER, OTHER_PASSWORD, hsmId)
     await world.run(checkFamily)
@@ -326,7 +326,7 @@ describe('with CMU', () => {
     false,
     true,
   ])("an HSM's replacement doesn't inherit its refusal of the admin (admin-state: %s)", async (secondAdmin) => {
-    const world = await rotated({ utility: 'cmu', secondAdmin })
+    const world = await rotatedWorld({ utility: 'cmu', secondAdmin })
     const { hsmId } = world.hsms.add(B)
     world.hsms.setPassword(ADMIN, OTHER_PASSWORD, hsmId)
     for (const _ of [1, 2])
@@ -338,7 +338,7 @@ describe('with CMU', () => {
   })
 
   test('a large cluster that refuses a password costs the state one version', async () => {
-    const world = await rotated(withClone({ hsms: 6 }, { utility: 'cmu' }))
+    const world = await rotatedWorld(withClone({ hsms: 6 }, { utility: 'cmu' }))
     world.hsms.setPassword(USER, OTHER_PASSWORD, EU)
     const before = world.state(EU)?.revision ?? 0
     for (const _ of [1, 2]) await world.run(checkFamily)
@@ -347,7 +347,7 @@ describe('with CMU', () => {
   })
 
   test("a repair stops the applications after all if they're still logged in on the HSM that refuses", async () => {
-    const world = await rotated(withClone({}, { utility: 'cmu', hooks: true }))
+    const world = await rotatedWorld(withClone({}, { utility: 'cmu', hooks: true }))
     world.hsms.lock(USER, world.hsms.in(EU)[1]?.hsmId)
     expect((await world.change('repair')).outcome).toBe('done')
     expect(world.hooks).toEqual([`before-change ${EU}`, `after-change ${EU}`])
@@ -355,7 +355,7 @@ describe('with CMU', () => {
   })
 
   test("applications that were stopped for one HSM start again if it still can't be repaired", async () => {
-    const world = await rotated(withClone({}, { utility: 'cmu', hooks: true }))
+    const world = await rotatedWorld(withClone({}, { utility: 'cmu', hooks: true }))
     const hsmId = world.hsms.in(EU)[1]?.hsmId ?? ''
     world.applications.startStray(hsmId, world.published(EU))
     world.hsms.lock(USER, hsmId)
@@ -545,7 +545,7 @@ describe('a blocker comes before any hook or write', () => {
 
 describe('a rollback', () => {
   test('returns to the earlier password after a rotation has ended, also if it is repeated', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     await world.change('rollback')
     await world.change('rollback')
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
@@ -563,7 +563,7 @@ describe('a rollback', () => {
   })
 
   test('after a rotation that replaced one which a Region got, returns to that one', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     await world.change('rotate', { pauseBefore: EU })
     const [{ password }] = world.published(US) as [Credential]
     await world.change('rotate', { takeOver: true })
@@ -572,7 +572,7 @@ describe('a rollback', () => {
   })
 
   test('after a rotation that replaced a failed rollback, returns to what applications had', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     const [{ password }] = world.published(US) as [Credential]
     world.calls.at({ name: 'before-change' }, 'deny')
     await world.change('rollback')
@@ -596,7 +596,7 @@ describe('a rollback', () => {
   })
 
   test('needs --current-password in a first rotation without a secret', async () => {
-    const worldWithoutFlag = await rotated({ secrets: 'none' })
+    const worldWithoutFlag = await rotatedWorld({ secrets: 'none' })
     expect(worldWithoutFlag.plans[0]?.notes).toContainEqual(
       expect.stringContaining('able to roll back'),
     )
@@ -630,7 +630,7 @@ describe('a repair', () => {
   })
 
   test("puts the state's password back into an overwritten secret, once a person has chosen it", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     const [{ password }] = world.published(EU) as [Credential]
     world.overwriteSecret(EU, OTHER_PASSWORD)
     expect((await errorOf(world.change('repair'))).code).toBe('PASSWORD_UNKNOWN')
@@ -686,7 +686,7 @@ describe('a repair', () => {
     'repair',
     'rotate',
   ] as const)('a mistyped --current-password stops a %s', async (action) => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     expect(
       (await errorOf(world.change(action, withCurrentPassword(world, OTHER_PASSWORD)))).code,
     ).toBe('LOGIN_REFUSED')
@@ -694,7 +694,7 @@ describe('a repair', () => {
   })
 
   test("replaces a damaged state with the other Regions' history, with --take-over", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.cloud.write(EU, STATE, 'not JSON')
     expect((await world.run(readStatus)).regions[1]?.error?.code).toBe('STATE_UNUSABLE')
     await world.change('repair', { takeOver: true })
@@ -709,14 +709,14 @@ describe('a repair', () => {
   })
 
   test('unlocks the user on one HSM, although logins succeed and applications are running', async () => {
-    const world = await rotated({ hooks: true, switches: { cliLoginRefusedByOne: 'success' } })
+    const world = await rotatedWorld({ hooks: true, switches: { cliLoginRefusedByOne: 'success' } })
     world.hsms.lock(USER, world.hsms.in(US)[1]?.hsmId)
     await world.change('repair')
     expect(workingRegions(world)).toEqual(ALL)
   })
 
   test('ignores a user that only the state names', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     const forged = world.state(US)
     for (const { passwords } of forged?.generations ?? [])
       Object.assign(passwords, { 'CO:admin': OTHER_PASSWORD.reveal() })
@@ -834,7 +834,7 @@ describe('with alternate', () => {
   })
 
   test("a user that sees no key at all stops nothing, but the change isn't done", async () => {
-    const world = await rotated({ alternate: true, keys })
+    const world = await rotatedWorld({ alternate: true, keys })
     world.hsms.shareKeys([], B)
     expect(await world.change('repair')).toMatchObject({
       outcome: 'partial',
@@ -864,7 +864,7 @@ describe('with alternate', () => {
   })
 
   test('a password that is verified, and then refused for a listing of keys, is not tried again', async () => {
-    const world = await rotated({ alternate: true, keys })
+    const world = await rotatedWorld({ alternate: true, keys })
     // The first login tries the password, and the second verifies it.
     const listing = { name: 'login', user: INACTIVE, region: EU }
     world.calls.at(listing, () => world.hsms.setPassword(INACTIVE, OTHER_PASSWORD, EU), 3)
@@ -901,7 +901,7 @@ test('in-flight writes of two generations count as neither, so that every run wa
 })
 
 test("a resume that skips the source of a late syncUser doesn't wait for it", async () => {
-  const world = await rotated({ utility: 'cmu' })
+  const world = await rotatedWorld({ utility: 'cmu' })
   world.calls.at({ name: 'replicate', region: EU }, 'drop-late')
   await world.change('rotate')
   world.hsms.setPassword(USER, OTHER_PASSWORD, US)

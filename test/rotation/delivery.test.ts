@@ -8,7 +8,7 @@ import { errorOf } from '../assertions/errors.js'
 import { commandsIn, expectScreen, stepText, textOf } from '../assertions/screens.js'
 import { change } from '../world/changes.js'
 import { A, ADMIN_SECRET, AP, B, EU, FIRST_PASSWORD, STATE, US, USER } from '../world/layout.js'
-import { rotated, World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const ALL = [US, EU, AP]
 const PIN = `${USER}:${FIRST_PASSWORD.reveal()}`
@@ -97,7 +97,7 @@ describe('repair --restart', () => {
     'cmu',
     'cloudhsm-cli',
   ] as const)('with %s, it restarts one Region at a time with the same password', async (utility) => {
-    const world = await rotated({ utility, hooks: true })
+    const world = await rotatedWorld({ utility, hooks: true })
     const [before] = world.published(US)
     expect((await world.change('repair', { restart: true })).outcome).toBe('done')
     expect(world.hooks).toEqual(
@@ -120,7 +120,7 @@ describe('repair --restart', () => {
   })
 
   test('if before-change fails, the applications are started again, and no other Region stops', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     world.calls.at({ name: 'before-change' }, 'deny')
     const { outcome, stopped } = await world.change('repair', { restart: true })
     expect(outcome).toBe('paused')
@@ -129,7 +129,7 @@ describe('repair --restart', () => {
   })
 
   test("it warns of a client that before-change doesn't stop", async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     world.applications.startStray(EU, world.published(EU))
     await world.change('repair', { restart: true })
     expect(world.events.filter(({ type }) => type === 'warning')).toMatchObject([

@@ -9,7 +9,7 @@ import { skipping } from '../harness/skip.js'
 import type { ChangeOptions } from '../world/changes.js'
 import { atEachCall, TWO_REGIONS } from '../world/each-call.js'
 import { AP, EU, FIRST_PASSWORD, STATE, US, USER } from '../world/layout.js'
-import { rotated, World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const OTHER_PASSWORD = new Secret('another-password')
 const DAY = 24 * 60 * 60_000
@@ -18,7 +18,7 @@ describe('--new-password is refused without a login', () => {
   test('if a secret has it', () => expectRefusal(new World(), FIRST_PASSWORD))
 
   test('if the state has it from before the last rotation', async () => {
-    await expectRefusal(await rotated(), FIRST_PASSWORD)
+    await expectRefusal(await rotatedWorld(), FIRST_PASSWORD)
   })
 
   test('if --current-password has it', () => {
@@ -28,13 +28,13 @@ describe('--new-password is refused without a login', () => {
   })
 
   test("if it's another user's", async () => {
-    const world = await rotated({ users: [USER, 'second'] })
+    const world = await rotatedWorld({ users: [USER, 'second'] })
     await expectRefusal(world, world.published(US)[1]?.password ?? OTHER_PASSWORD)
   })
 })
 
 test('the history says whether a password was generated or given', async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   await world.change('rotate', withNewPassword(world, OTHER_PASSWORD))
   expect(await readHistory(world)).toEqual([
     'rotation to a generated password, done',
@@ -51,7 +51,7 @@ test.each([
   'rotate',
   'rollback',
 ] as const)('the history calls a "%s" unfinished until it has ended everywhere', async (name) => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   await world.change(name, { pauseBefore: EU })
   expect((await readHistory(world)).at(-1)).toContain('unfinished')
   for (const next of ['resume', 'repair'] as const) {
@@ -67,7 +67,9 @@ test.each([
   'a Region',
   'an HSM',
 ])('a rotation that has skipped %s ends with the repair that updates it', async (what) => {
-  const world = await rotated({ clusters: [US, EU, AP].map((region) => ({ region, hsms: 2 })) })
+  const world = await rotatedWorld({
+    clusters: [US, EU, AP].map((region) => ({ region, hsms: 2 })),
+  })
   const skip = skipping(what === 'a Region' ? EU : (world.hsms.in(AP)[0]?.hsmId ?? ''))
   await world.change('rotate', { skip })
   await world.change('repair', { skip })
@@ -81,7 +83,7 @@ test.each([
 })
 
 test('a rotation whose last stage is undone is replaced by its rollback, and never ends', async () => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   world.calls.at({ name: 'before-change', region: AP }, 'deny')
   expect((await world.change('rotate')).undone).toEqual([AP])
   await world.change('rollback')
@@ -115,7 +117,7 @@ test.each([
 })
 
 test('a decision has ended if any Region says so', async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   for (const region of [US, AP]) {
     const text = JSON.stringify(world.state(region), (key, value) =>
       key === 'endedAt' ? undefined : value,
@@ -138,7 +140,7 @@ test('without a rollback, the next step brings back a password that a secret sti
 })
 
 test("an unfinished repair doesn't make the last rotation unfinished, or suggest rolling it back", async () => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   world.calls.failAfterChange(US)
   const result = await world.change('repair', { restart: true })
   expect(world.state(US)?.changing?.kind).toBe('repair')
@@ -149,7 +151,7 @@ test("an unfinished repair doesn't make the last rotation unfinished, or suggest
 })
 
 test("a check counts the password's age from the last rotation that has reached every Region", async () => {
-  const world = await rotated({ settings: { everyMs: 90 * DAY } })
+  const world = await rotatedWorld({ settings: { everyMs: 90 * DAY } })
   const { password } = await world.run(checkFamily)
   await world.time.pass(DAY)
   await world.change('rotate', { pauseBefore: EU })
@@ -162,7 +164,7 @@ test.each([
   { pauseBefore: EU },
   { skip: skipping(EU) },
 ])("a rollback with %j doesn't wait for the bake time when it's resumed either", async (flags) => {
-  const world = await rotated({ settings: { bakeTimeMs: 60_000 } })
+  const world = await rotatedWorld({ settings: { bakeTimeMs: 60_000 } })
   await world.change('rollback', flags)
   expect((await world.change('resume')).outcome).toBe('done')
   expect(world.plans.at(-1)?.bakeTimeMs).toBe(0)

@@ -13,7 +13,7 @@ import { commandsIn, stepText, textOf } from '../assertions/screens.js'
 import { EU, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 import { failBackOne, failOverOne } from '../world/recovery.js'
-import { RESPONSE_TIMEOUT_MS, rotated, type World } from '../world/world.js'
+import { RESPONSE_TIMEOUT_MS, rotatedWorld, type World } from '../world/world.js'
 
 const DAY = 24 * 60 * 60_000
 const LAYOUT = { hooks: true, settings: { everyMs: DAY } }
@@ -96,7 +96,7 @@ test('--all stops no other family while the killed run has a Region stopped', as
 
 /** Returns a world whose job was killed while its first write was on its way. */
 async function worldWithKilledJob(): Promise<World> {
-  const world = await rotated(LAYOUT)
+  const world = await rotatedWorld(LAYOUT)
   await world.time.pass(DAY)
   world.calls.at({ name: 'setPassword', region: US }, 'kill-late')
   await startJob(world).stopped()

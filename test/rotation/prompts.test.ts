@@ -15,7 +15,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
-import { rotated, World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const TYPO = new Secret('TEST-mistyped')
 const EMPTY_ANSWER = new Secret('')
@@ -31,7 +31,7 @@ describe.each([false, true])("the admin's typed password, with admin-state: %s",
   })
 
   test("gets only two tries, and the typos aren't stored and don't block a job", async () => {
-    const world = await rotated({ secondAdmin })
+    const world = await rotatedWorld({ secondAdmin })
     world.typed.push(TYPO, new Secret('TEST-mistyped-too'), ADMIN_PASSWORD)
     expect(stepText((await errorOf(changeAtPrompt(world))).remedy)).not.toMatch(
       /admin-password|retry/,
@@ -42,14 +42,14 @@ describe.each([false, true])("the admin's typed password, with admin-state: %s",
   })
 
   test("isn't tried again if a person types the same one twice", async () => {
-    const world = await rotated({ secondAdmin })
+    const world = await rotatedWorld({ secondAdmin })
     world.typed.push(TYPO, TYPO)
     expect(stepText((await errorOf(changeAtPrompt(world))).remedy)).toContain('other HSMs')
     expect(failedAdminLogins(world)).toBe(1)
   })
 
   test("isn't asked for again if another cluster has accepted it", async () => {
-    const world = await rotated({ secondAdmin })
+    const world = await rotatedWorld({ secondAdmin })
     world.hsms.setPassword(ADMIN, TYPO, EU)
     world.typed.push(ADMIN_PASSWORD, TYPO)
     expect((await errorOf(changeAtPrompt(world))).code).toBe('ADMIN_REFUSED')
@@ -62,7 +62,7 @@ test.each([
   false,
   true,
 ])("typing the admin's password allows a try after a refusal, with admin-state: %s", async (secondAdmin) => {
-  const world = await rotated({ secondAdmin })
+  const world = await rotatedWorld({ secondAdmin })
   world.hsms.setPassword(ADMIN, TYPO)
   await errorOf(world.change('repair'))
   world.hsms.setPassword(ADMIN, ADMIN_PASSWORD)
@@ -101,7 +101,7 @@ test.each([
 })
 
 test("an admin's typo doesn't cost a user another failed login", async () => {
-  const world = await rotated({ clusters: [{ region: US, hsms: 1 }] })
+  const world = await rotatedWorld({ clusters: [{ region: US, hsms: 1 }] })
   world.hsms.setPassword(USER, TYPO)
   world.typed.push(TYPO, ADMIN_PASSWORD)
   expect((await changeAtPrompt(world, 'repair', { retry: true })).outcome).toBe('done')

@@ -24,7 +24,7 @@ import {
 } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 import { failBackOne, failOverOne } from '../world/recovery.js'
-import { rotated, World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const MINUTE = 60_000
 const DAY = 24 * 60 * MINUTE
@@ -35,7 +35,7 @@ describe('--due', () => {
     [100, 5],
     [90 * 24 * 60, 60],
   ])('a password that may get %d minutes old is due %d minutes early', async (every, early) => {
-    const world = await rotated({ settings: { everyMs: every * MINUTE } })
+    const world = await rotatedWorld({ settings: { everyMs: every * MINUTE } })
     await world.time.pass((every - early - 1) * MINUTE)
     expect(await runJob(world)).toBe('not-due')
     expect(world.calls.all.filter(({ name }) => !/^(Describe|Get)/.test(name))).toEqual([])
@@ -131,7 +131,7 @@ describe('--due', () => {
     ['rolled back', (world) => world.change('rollback')],
     ["lockstep didn't set", (world) => world.overwriteSecret(EU, new Secret('from-a-template'))],
   ])('a job is blocked, due or not, and says "%s"', async (reason, cause) => {
-    const world = await rotated(DAILY)
+    const world = await rotatedWorld(DAILY)
     await cause(world)
     world.calls.all.length = 0
     expect(await startJob(world).result()).toMatchObject({
@@ -354,7 +354,7 @@ describe('--all', () => {
 
 /** Returns a world whose next scheduled rotation is due. */
 async function dueWorld(layout: Layout = {}): Promise<World> {
-  const world = await rotated({ ...layout, settings: { everyMs: DAY, ...layout.settings } })
+  const world = await rotatedWorld({ ...layout, settings: { everyMs: DAY, ...layout.settings } })
   await world.time.pass(DAY)
   return world
 }

@@ -12,7 +12,7 @@ import { skipping } from '../harness/skip.js'
 import { isHook } from '../world/calls.js'
 import { change } from '../world/changes.js'
 import { A, AP, EU, FIRST_PASSWORD, type Layout, US, USER } from '../world/layout.js'
-import { rotated, World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const ALL = [US, EU, AP]
 const MANUAL_PASSWORD = new Secret('chosen-by-hand')
@@ -37,7 +37,7 @@ describe('the AWS credentials', () => {
   }
 
   test("a Region isn't stopped if they can't be renewed for its stage", async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     const { error } = await world.run((family) => {
       expireIn(EU, family)
       return change(family, 'rotate', { confirm: world.confirm })
@@ -53,7 +53,7 @@ describe('the AWS credentials', () => {
     [16, { hooks: true }, undefined],
     [14, { hooks: true, alternate: true }, undefined],
   ])('with %d minutes left and no renewal, and %j, the error is %s', async (minutes, layout, code) => {
-    const world = await rotated(layout)
+    const world = await rotatedWorld(layout)
     const before = world.published(EU)
     const { error } = await world.run((family) => {
       family.aws.renewCredentials = async ({ region }) =>
@@ -66,7 +66,7 @@ describe('the AWS credentials', () => {
   })
 
   test('a stopped Region is started with the old credentials if they cannot be renewed', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     world.calls.failAfterChange(AP)
     await world.change('rotate')
     await world.run((family) => {
@@ -125,7 +125,7 @@ describe('the stages', () => {
   })
 
   test('a stopped Region comes first, and then one that refuses its password', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     world.calls.failAfterChange(AP)
     await world.change('rotate')
     world.hsms.lock(USER, EU)
@@ -269,7 +269,7 @@ describe('the canary', () => {
 
 describe('the last probe of a Region', () => {
   test("a login that is under five seconds old isn't repeated before a stage, but at the end", async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     await world.change('rotate')
     const calls = world.calls.matching({ region: US }).map(({ name }) => name)
     expect(
@@ -317,7 +317,7 @@ describe('the last probe of a Region', () => {
   })
 
   test("a check doesn't say that a cluster works which stops answering after the login", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.calls.at({ name: 'quorum', region: EU }, () => world.hsms.setReachable(EU, false))
     const { regions } = await world.run(checkFamily)
     expect(regions.map(({ works }) => works)).toEqual([true, null, true])
@@ -325,7 +325,7 @@ describe('the last probe of a Region', () => {
 })
 
 test("the plan doesn't promise that applications keep running where one HSM refuses them", async () => {
-  const world = await rotated({ utility: 'cmu', hooks: true })
+  const world = await rotatedWorld({ utility: 'cmu', hooks: true })
   world.hsms.lock(USER, world.hsms.in(US)[1]?.hsmId)
   await world.change('repair')
   const plan = textOf(renderPlan(world.plans.at(-1) as PlanSummary))

@@ -13,7 +13,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
-import { rotated, type World } from '../world/world.js'
+import { rotatedWorld, type World } from '../world/world.js'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
@@ -78,7 +78,7 @@ const FAILURES: Record<string, { causes: Cause[]; layout?: Layout }> = {
 test.each(
   Object.entries(FAILURES),
 )('three days of jobs with %s fill no secret and lock no user', async (_, { causes, layout }) => {
-  const world = await rotated({
+  const world = await rotatedWorld({
     clusters: [
       { region: US, hsms: 2, certificate: 'absent' },
       { region: EU, hsms: 1, certificate: 'absent' },

@@ -15,10 +15,10 @@ import { expectScreen } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
 import { AP, EU, US } from '../world/layout.js'
 import { failBackOne, failOverOne } from '../world/recovery.js'
-import { rotated } from '../world/world.js'
+import { rotatedWorld } from '../world/world.js'
 
 test('a rotation during an outage ends with the failback that brings the last Region along', async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   const request = { confirm: world.confirm, reason: 'INC-4411' }
   const screens: Block[][] = []
   async function look(): Promise<void> {
@@ -67,7 +67,7 @@ describe('outages that differ between Regions', () => {
 })
 
 test("the history names a Region that can't be read, and fails if none can", async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   world.setLost(EU)
   const report = await world.run((family) => readHistory(family, skipping(AP)))
   expectScreen('history-incomplete.txt', renderHistory(report))

@@ -1,6 +1,6 @@
 import { TEST_ALL } from '../harness/test-all.js'
 import { EU, type Layout, US } from './layout.js'
-import { rotated, type World } from './world.js'
+import { rotatedWorld, type World } from './world.js'
 
 /**
  * A small family, for tests that need many worlds. It has no certificates, since reading them is
@@ -25,9 +25,9 @@ export async function atEachCall(
   layout: Layout,
   play: (world: World, nth: number) => Promise<void>,
 ): Promise<void> {
-  const calm = await rotated(layout)
+  const calm = await rotatedWorld(layout)
   await calm.change('rotate')
-  for (const nth of callNumbers(calm)) await play(await rotated(layout), nth)
+  for (const nth of callNumbers(calm)) await play(await rotatedWorld(layout), nth)
 }
 
 /**

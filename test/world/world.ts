@@ -289,7 +289,7 @@ export class World {
 }
 
 /** Returns a world after its first rotation, without that rotation's calls and hooks. */
-export async function rotated(layout?: Layout): Promise<World> {
+export async function rotatedWorld(layout?: Layout): Promise<World> {
   const world = new World(layout)
   await world.change('rotate')
   world.calls.all.length = 0

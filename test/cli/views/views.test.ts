@@ -28,7 +28,7 @@ import { projectPath } from '../../harness/project.js'
 import { skipping } from '../../harness/skip.js'
 import { AP, B, EU, FIRST_PASSWORD, INACTIVE, US, USER } from '../../world/layout.js'
 import { failBackOne, failOverOne } from '../../world/recovery.js'
-import { rotated, World } from '../../world/world.js'
+import { rotatedWorld, World } from '../../world/world.js'
 
 const TERMINAL = { isTTY: true, columns: 80 }
 
@@ -44,7 +44,7 @@ describe('with alternating users, and no before-change', () => {
     ['rotate', 'resume', 'Rotated'],
     ['rotate', 'rollback', 'Rolled back'],
   ] as const)("after the hook of a %s has failed, the next plan doesn't ask for a stop", async (first, next, verdict) => {
-    const world = await rotated({ alternate: true, hooks: 'only-after', keys })
+    const world = await rotatedWorld({ alternate: true, hooks: 'only-after', keys })
     world.calls.failAfterChange(US)
     expect((await world.change(first, { restart: true })).outcome).toBe('paused')
     const screen = screenOfRun(world, await world.change(next, { restart: true }))
@@ -112,7 +112,7 @@ describe('screens', () => {
   })
 
   test("the status doesn't count an HSM as verified that has joined since", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.hsms.add(B)
     expectScreen('status-joined.txt', screenOf(await world.run(readStatus)))
   })

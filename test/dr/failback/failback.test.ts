@@ -4,7 +4,7 @@ import { errorOf } from '../../assertions/errors.js'
 import { commandsIn } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
 import { ADMIN_SECRET, AP, B, EU, INACTIVE, US, USER } from '../../world/layout.js'
-import { rotated } from '../../world/world.js'
+import { rotatedWorld } from '../../world/world.js'
 import {
   COLD,
   failBackToSource,
@@ -16,7 +16,7 @@ import {
 
 describe('dr failback', () => {
   test("a failback finishes the returning Region's stage, and leaves the pending Regions to a resume", async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     await killInStage(world, US)
     await failOverFromSource(world)
     await world.time.pass(20 * MINUTE)
@@ -28,7 +28,7 @@ describe('dr failback', () => {
   })
 
   test('a failback to a Region that works sends no write, and needs no admin', async () => {
-    const world = await rotated({ ...COLD, hooks: true })
+    const world = await rotatedWorld({ ...COLD, hooks: true })
     await failOverFromSource(world, { skip: skipping(AP) })
     expect((await failBackToSource(world)).change?.outcome).toBe('done')
     expect(world.hooks).toEqual([])
@@ -37,7 +37,7 @@ describe('dr failback', () => {
   })
 
   test("an HSM that is starting in a Region with the traffic doesn't hold up a failback", async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     await world.change('rotate', { skip: skipping(US) })
     await failOverFromSource(world)
     world.hsms.add(B, 'CREATE_IN_PROGRESS')
@@ -46,7 +46,7 @@ describe('dr failback', () => {
   })
 
   test("a failback stops nothing in a Region that refuses its password, but can't be changed", async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     await failOverFromSource(world)
     world.hsms.setPassword(USER, new Secret('changed-by-hand'), EU)
     world.hsms.add(B, 'CREATE_IN_PROGRESS')
@@ -55,7 +55,7 @@ describe('dr failback', () => {
   })
 
   test("a failback doesn't stop a Region that has missed a rotation, and may have the traffic", async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     await world.change('rotate', { skip: skipping(EU) })
     await failOverFromSource(world)
     world.hooks.length = 0
@@ -64,7 +64,10 @@ describe('dr failback', () => {
   })
 
   test('a failback also updates a cold Region, and a returning one whose user is locked', async () => {
-    const world = await rotated({ hooks: true, clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }] })
+    const world = await rotatedWorld({
+      hooks: true,
+      clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }],
+    })
     await world.change('rotate', { skip: skipping(AP) })
     await failOverFromSource(world)
     world.hsms.lock(USER, US)
@@ -74,7 +77,7 @@ describe('dr failback', () => {
   })
 
   test('without a secret, a failback also changes the Regions with the traffic, and its plan says so', async () => {
-    const world = await rotated({ secrets: 'none', hooks: true })
+    const world = await rotatedWorld({ secrets: 'none', hooks: true })
     await killInStage(world, US)
     await failOverFromSource(world)
     world.hooks.length = 0
@@ -87,7 +90,7 @@ describe('dr failback', () => {
   })
 
   test('after a failover, a failback that pauses names the failback', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     await killInStage(world, US)
     await failOverFromSource(world)
     world.calls.failAfterChange(US)
@@ -97,7 +100,7 @@ describe('dr failback', () => {
 
   test("a failback doesn't restart a Region whose inactive user was being changed", async () => {
     const keys = [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }]
-    const world = await rotated({ alternate: true, hooks: true, keys })
+    const world = await rotatedWorld({ alternate: true, hooks: true, keys })
     await killInStage(world, EU)
     await failOverFromSource(world)
     expect((await failBackToSource(world, true)).outcome).toBe('partial')
@@ -105,7 +108,7 @@ describe('dr failback', () => {
   })
 
   test('a failback repairs a pending Region that refuses its password', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     await world.change('rotate', { pauseBefore: EU })
     await failOverFromSource(world)
     world.hsms.lock(USER, AP)

@@ -22,7 +22,7 @@ import {
   USER,
 } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
-import { rotated, World } from '../../world/world.js'
+import { rotatedWorld, World } from '../../world/world.js'
 
 const MINUTE = 60_000
 const COLD: Layout = {
@@ -47,7 +47,7 @@ async function confirmOnlyStarts(_: unknown, starts: readonly StartPlan[] = []):
 
 describe('dr failover --start', () => {
   test('gives a cold cluster two HSMs in two zones, one after the other, and the current password', async () => {
-    const world = await rotated({ ...COLD, hooks: true })
+    const world = await rotatedWorld({ ...COLD, hooks: true })
     const plans: StartPlan[] = []
     const result = await startFailover(world, {
       // A second question would be about no start, and get a no.
@@ -66,7 +66,7 @@ describe('dr failover --start', () => {
   })
 
   test('asks nothing and changes nothing once the cluster has started', async () => {
-    const world = await rotated(COLD)
+    const world = await rotatedWorld(COLD)
     await startFailover(world).result()
     const again = startFailover(world, { confirm: () => Promise.reject(new Error('a question')) })
     expect(await again.result()).toMatchObject({ outcome: 'done', changed: false })
@@ -77,7 +77,7 @@ describe('dr failover --start', () => {
     'kill-late',
   ] as const)('ends with two HSMs that work if it meets %s at any call, and is run again', async (fault) => {
     async function prepare(): Promise<World> {
-      const world = await rotated(COLD)
+      const world = await rotatedWorld(COLD)
       world.cloud.provisionMs = 3000
       world.calls.lateMs = 2500
       return world
@@ -100,13 +100,13 @@ describe('dr failover --start', () => {
     ['planned', { dryRun: true }],
     ['declined', { confirm: async () => false }],
   ])('creates nothing if it is only %s', async (outcome, flags) => {
-    const world = await rotated(COLD)
+    const world = await rotatedWorld(COLD)
     expect((await startFailover(world, flags).result()).outcome).toBe(outcome)
     expect(world.hsms.in(B)).toEqual([])
   })
 
   test('counts an HSM whose answer was lost, when it is run again', async () => {
-    const world = await rotated(COLD)
+    const world = await rotatedWorld(COLD)
     world.calls.at({ name: 'CreateHsm' }, 'drop-after')
     expect(await startFailover(world).result()).toMatchObject({ outcome: 'partial', changed: true })
     expect((await startFailover(world).result()).outcome).toBe('done')
@@ -114,7 +114,7 @@ describe('dr failover --start', () => {
   })
 
   test('goes on with one HSM if AWS refuses the second', async () => {
-    const world = await rotated(COLD)
+    const world = await rotatedWorld(COLD)
     world.calls.at({ name: 'CreateHsm' }, 'deny', 2)
     const { outcome, error, next } = await startFailover(world).result()
     expect(outcome).toBe('partial')
@@ -126,7 +126,7 @@ describe('dr failover --start', () => {
   test("names the role for recovery if AWS refuses the jobs' role", async () => {
     const [source, ...cold] = settingsOf(COLD).members
     const roleArn = 'arn:aws:iam::111122223333:role/lockstep-rotate'
-    const world = await rotated({
+    const world = await rotatedWorld({
       ...COLD,
       settings: { members: [source, ...cold.map((cluster) => ({ ...cluster, roleArn }))] },
     })
@@ -137,7 +137,7 @@ describe('dr failover --start', () => {
   })
 
   test("goes on without an HSM that isn't ACTIVE in 30 minutes", async () => {
-    const world = await rotated(COLD)
+    const world = await rotatedWorld(COLD)
     const slowDown = () => Object.assign(world.cloud, { provisionMs: 40 * MINUTE })
     world.calls.at({ name: 'CreateHsm' }, slowDown, 2)
     const { outcome, regions } = await startFailover(world).result()
@@ -147,14 +147,14 @@ describe('dr failover --start', () => {
   })
 
   test("isn't done while one of the two HSMs is DEGRADED", async () => {
-    const world = await rotated(COLD)
+    const world = await rotatedWorld(COLD)
     world.hsms.add(B, 'DEGRADED')
     expect((await startFailover(world).result()).outcome).toBe('partial')
     expect(world.hsms.in(B).length).toBe(2)
   })
 
   test('asks again before it creates a user that the backup lacks', async () => {
-    const world = await rotated(COLD)
+    const world = await rotatedWorld(COLD)
     world.cloud.onHsmChanged = () => world.hsms.deleteUser(USER, B)
     const { outcome } = await startFailover(world, { confirm: confirmOnlyStarts }).result()
     expect(outcome).toBe('partial')
@@ -162,7 +162,7 @@ describe('dr failover --start', () => {
   })
 
   test('asks again before it stops a Region whose other cluster works', async () => {
-    const world = await rotated({
+    const world = await rotatedWorld({
       clusters: [...(COLD.clusters ?? []), { region: EU, hsms: 1 }],
       hooks: true,
     })
@@ -179,7 +179,7 @@ describe('dr failover --start', () => {
   })
 
   test("the inactive alternating user loses the backup's password, and shares its keys, after one question", async () => {
-    const world = await rotated({
+    const world = await rotatedWorld({
       ...COLD,
       alternate: true,
       keys: [{ label: 'signing', owner: USER }],
@@ -196,7 +196,7 @@ describe('dr failover --start', () => {
 
   test("if the inactive user can't be set, applications start, and the rotation that it names completes the failover", async () => {
     const keys = [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }]
-    const world = await rotated({ ...COLD, alternate: true, hooks: true, keys })
+    const world = await rotatedWorld({ ...COLD, alternate: true, hooks: true, keys })
     world.calls.at({ name: 'setPassword', user: USER }, 'deny')
     const { outcome, next } = await startFailover(world).result()
     expect(outcome).toBe('partial')
@@ -208,14 +208,14 @@ describe('dr failover --start', () => {
   })
 
   test("if lockstep has both alternating users' passwords there, it names the sync that shares the keys", async () => {
-    const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
+    const world = await rotatedWorld({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
     world.hsms.shareKeys([], B)
     const [step] = commandsIn((await startFailover(world, { start: [] }).result()).next)
     expect(step).toBe(`lockstep keys sync payments --from ${EU} --to ${EU}`)
   })
 
   test('a signal ends the wait, and the run pauses', async () => {
-    const world = await rotated(COLD)
+    const world = await rotatedWorld(COLD)
     const process = startFailover(world)
     await world.time.pass(MINUTE)
     process.interrupt()
@@ -224,7 +224,7 @@ describe('dr failover --start', () => {
   })
 
   test('first repairs a Region that has HSMs, and says so before the long wait', async () => {
-    const world = await rotated({
+    const world = await rotatedWorld({
       ...COLD,
       clusters: [...(COLD.clusters ?? []), { region: AP, hsms: 1 }],
     })
@@ -241,13 +241,15 @@ describe('dr failover --start', () => {
   })
 
   test('with --all, starts nothing for a family that has another Region left', async () => {
-    const world = await rotated({ clusters: [...(COLD.clusters ?? []), { region: AP, hsms: 1 }] })
+    const world = await rotatedWorld({
+      clusters: [...(COLD.clusters ?? []), { region: AP, hsms: 1 }],
+    })
     expect((await startFailover(world, { all: true }).result()).outcome).toBe('done')
     expect(world.hsms.in(B)).toEqual([])
   })
 
   test("in a Region with only backups, prints the commands that create a cluster, and isn't done", async () => {
-    const world = await rotated({ clusters: [{ region: US, hsms: 1 }], backupRegions: [EU] })
+    const world = await rotatedWorld({ clusters: [{ region: US, hsms: 1 }], backupRegions: [EU] })
     const result = await startFailover(world).result()
     expect(result.outcome).toBe('partial')
     const screen = renderResults([result], failoverView())
@@ -255,7 +257,7 @@ describe('dr failover --start', () => {
   })
 
   test("is a usage error for a Region that isn't cold", async () => {
-    expect((await errorOf(startFailover(await rotated()).result())).code).toBe('USAGE')
+    expect((await errorOf(startFailover(await rotatedWorld()).result())).code).toBe('USAGE')
   })
 })
 

@@ -18,7 +18,7 @@ import {
   USER,
 } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
-import { RESPONSE_TIMEOUT_MS, rotated, World } from '../../world/world.js'
+import { RESPONSE_TIMEOUT_MS, rotatedWorld, World } from '../../world/world.js'
 import {
   COLD,
   failOverFromSource,
@@ -52,7 +52,7 @@ describe('dr failover', () => {
     'lock',
     'deleteUser',
   ] as const)('after %s in one Region, a failover repairs only that one', async (harm) => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.hsms[harm](USER, AP)
     expect((await failOverFromSource(world)).outcome).toBe('done')
     expect(world.works(AP)).toBe(true)
@@ -63,7 +63,7 @@ describe('dr failover', () => {
     'cmu',
     'cloudhsm-cli',
   ] as const)("with %s, a failover finishes a killed run's stage at once, and leaves the other Region alone", async (utility) => {
-    const world = await rotated({ utility, hooks: true })
+    const world = await rotatedWorld({ utility, hooks: true })
     await killInStage(world, EU)
     const startedAt = world.time.now()
     expect((await failOverFromSource(world)).outcome).toBe('done')
@@ -77,7 +77,7 @@ describe('dr failover', () => {
   })
 
   test('once no command can arrive anymore, a failover returns a stopped Region to its old password', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     const before = world.published(EU)
     await killInStage(world, EU)
     await world.time.pass(20 * MINUTE)
@@ -87,7 +87,7 @@ describe('dr failover', () => {
   })
 
   test('without a secret, a failover waits and returns to the old password, and its plan names the resume', async () => {
-    const world = await rotated({ secrets: 'none', hooks: true })
+    const world = await rotatedWorld({ secrets: 'none', hooks: true })
     const before = world.published(EU)
     await killInStage(world, EU)
     expect((await failOverFromSource(world)).outcome).toBe('done')
@@ -97,7 +97,7 @@ describe('dr failover', () => {
   })
 
   test('a failover that a logged-in client keeps from finishing a change undoes it, and has succeeded', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     world.applications.startStray(EU, world.published(EU))
     await killInStage(world, EU)
     expect(await failOverFromSource(world)).toMatchObject({
@@ -109,7 +109,7 @@ describe('dr failover', () => {
   })
 
   test('a failover starts a stopped Region although before-change fails', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     world.calls.at({ name: 'after-change', region: EU }, 'kill-before')
     await world.startChange('rotate').stopped()
     world.calls.at({ name: 'before-change' }, 'deny', 'always')
@@ -118,7 +118,7 @@ describe('dr failover', () => {
   })
 
   test("a failover takes a running rotation's leases, so that it can't stop the remaining Regions", async () => {
-    const world = await rotated({ hooks: true, settings: { bakeTimeMs: 10 * MINUTE } })
+    const world = await rotatedWorld({ hooks: true, settings: { bakeTimeMs: 10 * MINUTE } })
     const rotation = world.startChange('rotate')
     await world.time.pass(MINUTE)
     const reported: (boolean | null)[] = []
@@ -137,7 +137,7 @@ describe('dr failover', () => {
 
   test('a failover leaves a Region alone that works during its bake time', async () => {
     const settings = { bakeTimeMs: 10 * MINUTE, stages: [[EU]] }
-    const world = await rotated({
+    const world = await rotatedWorld({
       utility: 'cmu',
       hooks: true,
       settings,
@@ -154,7 +154,7 @@ describe('dr failover', () => {
   })
 
   test("a failover sets the state's password, and not an older one that was put into the secret", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.overwriteSecret(EU, FIRST_PASSWORD)
     expect((await failOverFromSource(world)).outcome).toBe('done')
     expect(world.works(EU)).toBe(true)
@@ -163,7 +163,7 @@ describe('dr failover', () => {
 
   test("an alternating user that sees no key on a started cluster doesn't work, however often you fail over", async () => {
     const keys = [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }]
-    const world = await rotated({ ...COLD, alternate: true, keys })
+    const world = await rotatedWorld({ ...COLD, alternate: true, keys })
     world.hsms.add(B)
     world.hsms.shareKeys([], B)
     world.hsms.deleteUser(INACTIVE, B)
@@ -191,7 +191,7 @@ describe('dr failover', () => {
   })
 
   test("a failover doesn't bring a leaked password back to a cluster that was cold", async () => {
-    const world = await rotated(COLD)
+    const world = await rotatedWorld(COLD)
     world.overwriteSecret(EU, OTHER_PASSWORD)
     world.hsms.add(B)
     expect((await failOverFromSource(world)).outcome).not.toBe('done')
@@ -200,7 +200,7 @@ describe('dr failover', () => {
   })
 
   test('a failover goes back to a password that a person has named, and not to the one before it', async () => {
-    const world = await rotated({ secrets: 'none' })
+    const world = await rotatedWorld({ secrets: 'none' })
     world.hsms.setPassword(USER, OTHER_PASSWORD, US)
     world.calls.at({ name: 'setPassword' }, 'kill-after')
     const currentPasswords = [{ user: null, source: world.sourceOf(OTHER_PASSWORD) }]
@@ -214,7 +214,7 @@ describe('dr failover', () => {
     ['has an unreachable HSM', (world) => world.hsms.setReachable(AP, false)],
     ['is getting an HSM', (world) => world.hsms.add(C, 'CREATE_IN_PROGRESS')],
   ])("a third Region that %s doesn't keep the standby stopped", async (_, harm) => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     await killInStage(world, EU)
     harm(world)
     await failOverFromSource(world)
@@ -223,7 +223,7 @@ describe('dr failover', () => {
   })
 
   test("if an outdated admin's password stops the repair, a failover still says which Regions work", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.hsms.lock(USER, EU)
     world.hsms.setPassword(ADMIN, OTHER_PASSWORD)
     const failover = await failOverFromSource(world)
@@ -232,7 +232,7 @@ describe('dr failover', () => {
   })
 
   test("an unreachable Region doesn't hold back the report on another", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.setLost(EU)
     world.calls.latencyMs = ({ region }) => (region === EU ? 60_000 : 50)
     const start = world.time.now()
@@ -246,7 +246,7 @@ describe('dr failover', () => {
   })
 
   test('a failover with --skip for a dead HSM repairs and verifies the others', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.hsms.lock(USER, EU)
     const { hsmId } = world.hsms.add(B)
     world.hsms.setReachable(hsmId, false)
@@ -255,7 +255,7 @@ describe('dr failover', () => {
   })
 
   test("a failover doesn't replace a damaged state, even with --take-over", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.hsms.lock(USER, AP)
     world.cloud.write(EU, STATE, 'damaged')
     const { outcome, regions } = await failOverFromSource(world, { takeOver: true })
@@ -266,7 +266,7 @@ describe('dr failover', () => {
   })
 
   test("a failover sets nothing if the state lacks one user's password", async () => {
-    const world = await rotated({
+    const world = await rotatedWorld({
       secrets: 'none',
       users: [USER, 'added'],
       settings: { users: [{ type: 'CU', name: USER }] },
@@ -281,7 +281,7 @@ describe('dr failover', () => {
   })
 
   test('a failover sets nothing in a Region whose secret has an unknown password, and names the repair', async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.overwriteSecret(EU, OTHER_PASSWORD)
     await failOverFromSource(world)
     const failover = await failOverFromSource(world, { retry: true })
@@ -294,7 +294,7 @@ describe('dr failover', () => {
   })
 
   test("a failover's plan stops no applications for a password that it won't set", async () => {
-    const world = await rotated()
+    const world = await rotatedWorld()
     world.overwriteSecret(EU, OTHER_PASSWORD)
     world.hsms.lock(USER, AP)
     await failOverFromSource(world)
@@ -302,7 +302,7 @@ describe('dr failover', () => {
   })
 
   test('if only cold Regions are left, a failover names --start, and repairs one that a person has started', async () => {
-    const world = await rotated(COLD)
+    const world = await rotatedWorld(COLD)
     const failover = await failOverFromSource(world)
     expect(failover.outcome).not.toBe('done')
     expectScreen('failover-cold.txt', screenOfFailover(failover))
@@ -313,12 +313,12 @@ describe('dr failover', () => {
 })
 
 test("a failover's screen warns of a cluster with one HSM, and of a copy that it can't see", async () => {
-  const failover = await failOverFromSource(await rotated({ secrets: 'none' }))
+  const failover = await failOverFromSource(await rotatedWorld({ secrets: 'none' }))
   expectScreen('failover-notes.txt', screenOfFailover(failover))
 })
 
 test('without a secret, a failover says which Region still has the previous password', async () => {
-  const world = await rotated({ secrets: 'none', settings: { stages: [[US]] } })
+  const world = await rotatedWorld({ secrets: 'none', settings: { stages: [[US]] } })
   await world.change('rotate', { pauseBefore: EU })
   expect(textOf(screenOfFailover(await failOverFromSource(world), true))).toContain(
     `get payments --region ${EU}`,

@@ -14,7 +14,7 @@ import type { RecoveryResult } from '../../../src/dr/recovery.js'
 import { expectScreen } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
 import { AP, C, US } from '../../world/layout.js'
-import { rotated } from '../../world/world.js'
+import { rotatedWorld } from '../../world/world.js'
 import {
   COLD,
   failBackToSource,
@@ -29,7 +29,7 @@ function screenOfFailback(result: FailbackResult): Block[] {
 }
 
 test('an incident record has the time until a cold Region worked, and the backup that it started from', async () => {
-  const world = await rotated({
+  const world = await rotatedWorld({
     keys: COLD.keys,
     clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }],
   })

@@ -8,7 +8,7 @@ import { again, commandsIn, expectScreen, stepText, textOf } from '../../asserti
 import { skipping } from '../../harness/skip.js'
 import { type ChangeName, change } from '../../world/changes.js'
 import { A, AP, EU, US, USER } from '../../world/layout.js'
-import { rotated, World } from '../../world/world.js'
+import { rotatedWorld, World } from '../../world/world.js'
 
 const FAILOVER = `lockstep dr failover payments --lost ${US}`
 
@@ -17,14 +17,14 @@ test.each<[string, (world: World) => unknown]>([
   ["has HSMs that don't answer", (world) => world.hsms.setReachable(US, false)],
   ['has no HSMs left', (world) => world.hsms.remove(US)],
 ])('for a Region that %s, the step is the failover, and never --skip', async (_, harm) => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   harm(world)
   expect(await commandsAfterBlocker(world, 'rotate')).toEqual([FAILOVER])
   expect(await commandsAfterBlocker(world, 'repair')).toEqual([FAILOVER])
 })
 
 test('for one HSM that is down, the step skips only that, and the repair is left for later', async () => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   const hsmId = world.hsms.in(US)[1]?.hsmId ?? ''
   world.hsms.setReachable(hsmId, false)
   expect((await commandsAfterBlocker(world, 'rotate'))[0]).toBe(`lockstep again --skip ${hsmId}`)
@@ -33,7 +33,7 @@ test('for one HSM that is down, the step skips only that, and the repair is left
 })
 
 test("a command that can't skip an HSM that is down says to wait, and doesn't name the failover", async () => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   world.hsms.setReachable(world.hsms.in(US)[1]?.hsmId ?? '', false)
   const run = world.run((family) => {
     family.io.rerun = () => ({ type: 'rejected' })
@@ -43,26 +43,26 @@ test("a command that can't skip an HSM that is down says to wait, and doesn't na
 })
 
 test("if no Region's HSMs answer, the step is a command that tries them again", async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   for (const region of [US, EU, AP]) world.hsms.setReachable(region, false)
   expect(commandsIn((await world.run(checkFamily)).next)).toEqual(['lockstep check payments'])
 })
 
 test('no failover is suggested for a Region that only has an HSM that is starting', async () => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   world.hsms.add(A, 'CREATE_IN_PROGRESS')
   expect(await commandsAfterBlocker(world, 'rotate')).toEqual([])
 })
 
 test('no step skips the Region of a DEGRADED cluster', async () => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   world.hsms.clusterStates.set(A, 'DEGRADED')
   expect(await commandsAfterBlocker(world, 'rotate')).toEqual([])
   expect(await commandsAfterBlocker(world, 'repair')).toEqual([])
 })
 
 test('for a locked user, a check names no command that would stop a pending Region now', async () => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   await world.change('rotate', { pauseBefore: EU })
   world.hsms.lock(USER, EU)
   const { next } = await world.run((family) => checkFamily(family, { skip: skipping(US) }))
@@ -70,7 +70,7 @@ test('for a locked user, a check names no command that would stop a pending Regi
 })
 
 test("the status and a check don't offer to finish a rotation without a Region that may be down", async () => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   await world.change('rotate', { pauseBefore: EU })
   world.setLost(US)
   for (const skip of [skipping(), skipping(US)]) {
@@ -83,13 +83,13 @@ test("the status and a check don't offer to finish a rotation without a Region t
 })
 
 test("a check names the failover for a Region whose HSMs don't answer", async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   world.hsms.setReachable(US, false)
   expect(commandsIn((await world.run(checkFamily)).next)).toEqual([FAILOVER])
 })
 
 test('if a Region is stopped while another is skipped, the status names the failover', async () => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   world.calls.failAfterChange(EU)
   await world.change('rotate')
   const { next } = await world.run((family) => readStatus(family, skipping(US)))
@@ -107,7 +107,7 @@ test.each([
   ['before-change', ['lockstep repair payments --restart']],
   ['after-change', [FAILOVER, 'lockstep repair payments --restart']],
 ])('a rehearsal that pauses in %s is repeated only with the skipped Region', async (name, commands) => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   world.calls.at({ name }, 'deny', 'always')
   const { next } = await world.change('repair', { restart: true, skip: skipping(US) })
   expect(commandsIn(next)).toEqual(commands)

@@ -23,7 +23,7 @@ import { projectPath } from '../../harness/project.js'
 import { skipping } from '../../harness/skip.js'
 import { AP, EU, US, USER } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
-import { rotated, World } from '../../world/world.js'
+import { rotatedWorld, World } from '../../world/world.js'
 
 const BY_HAND = new Secret('changed-by-hand')
 const REPAIR = 'lockstep repair payments'
@@ -35,7 +35,7 @@ test.each([
   ['the HSMs and one secret', [US], [TYPE_IT]],
   ['only the HSMs', [], [TYPE_IT, REPAIR]],
 ])('after a change by hand on %s, the first command of check keeps that password', async (_, secrets, commands) => {
-  const world = await rotated({ utility: 'cmu', clusters: SIX_HSMS })
+  const world = await rotatedWorld({ utility: 'cmu', clusters: SIX_HSMS })
   world.hsms.setPassword(USER, BY_HAND)
   for (const region of secrets) world.overwriteSecret(region, BY_HAND)
   expect(commandsIn(await screenOfCheck(world))).toEqual(commands)
@@ -47,14 +47,14 @@ test.each([
 })
 
 test("a lock on some HSMs doesn't hide that the password was changed by hand", async () => {
-  const world = await rotated({ utility: 'cmu', clusters: SIX_HSMS })
+  const world = await rotatedWorld({ utility: 'cmu', clusters: SIX_HSMS })
   world.hsms.setPassword(USER, BY_HAND)
   for (const region of [US, EU, AP]) world.hsms.lock(USER, world.hsms.in(region)[0]?.hsmId)
   expect(commandsIn(await screenOfCheck(world))[0]).toBe(TYPE_IT)
 })
 
 test("no rotation is offered that would refuse the secret's other alternating user", async () => {
-  const world = await rotated({ alternate: true })
+  const world = await rotatedWorld({ alternate: true })
   world.overwriteSecret(EU, BY_HAND)
   expect(commandsIn(await screenOfCheck(world))).toEqual([
     `${REPAIR} --current-password ${USER}=prompt`,
@@ -62,7 +62,7 @@ test("no rotation is offered that would refuse the secret's other alternating us
 })
 
 test("a failover that is interrupted after its repair doesn't go by what it saw before", async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   world.overwriteSecret(AP, BY_HAND)
   world.hsms.lock(USER, EU)
   world.calls.at({ name: 'login', region: EU, user: USER }, 'signal', 2)
@@ -80,7 +80,7 @@ test("a mistyped user gets no command that would empty the applications' secret"
 })
 
 test('if one user is locked and another was changed by hand, the step asks for the second', async () => {
-  const world = await rotated({ users: [USER, 'app_second'] })
+  const world = await rotatedWorld({ users: [USER, 'app_second'] })
   world.hsms.lock(USER)
   world.hsms.setPassword('app_second', BY_HAND)
   const [first] = commandsIn(await screenOfCheck(world))
@@ -88,7 +88,7 @@ test('if one user is locked and another was changed by hand, the step asks for t
 })
 
 test('for a secret that a tool has overwritten, one choice needs no password', async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   world.overwriteSecret(EU, BY_HAND)
   expect(commandsIn(await screenOfCheck(world))).toEqual([
     TYPE_IT,
@@ -100,13 +100,13 @@ test.each([
   ['in one Region', EU, [REPAIR]],
   ['everywhere', undefined, [REPAIR, 'lockstep rotate start payments --new-password prompt']],
 ])("for a user who is locked %s, no step has a password that couldn't be tried", async (_, place, commands) => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   world.hsms.lock(USER, place)
   expect(commandsIn(await screenOfCheck(world))).toEqual(commands)
 })
 
 test("a refused password that is typed twice costs one login, and the step doesn't ask for it again", async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   world.typed.push(BY_HAND, BY_HAND)
   const currentPasswords = [{ user: null, source: PROMPT }]
   const { remedy } = await errorOf(world.change('repair', { currentPasswords }))
@@ -117,7 +117,7 @@ test("a refused password that is typed twice costs one login, and the step doesn
 })
 
 test('if two users were changed by hand, one command asks for both', async () => {
-  const world = await rotated({ users: [USER, 'app_second'] })
+  const world = await rotatedWorld({ users: [USER, 'app_second'] })
   for (const user of [USER, 'app_second']) world.overwriteSecret(EU, BY_HAND, user)
   expect(commandsIn((await errorOf(world.change('repair'))).remedy)).toEqual([
     `${REPAIR} --current-password ${USER}=prompt --current-password app_second=prompt`,
@@ -125,7 +125,7 @@ test('if two users were changed by hand, one command asks for both', async () =>
 })
 
 test("the status of several families ends with a paused family's step, not with a first rotation", async () => {
-  const paused = await rotated()
+  const paused = await rotatedWorld()
   await paused.change('rotate', { pauseBefore: EU })
   const families = [await paused.run(readStatus), await new World().run(readStatus)]
   expect(commandsIn(lastStep(byUrgency(families)))[0]).toBe('lockstep rotate resume payments')
@@ -146,7 +146,7 @@ test("a failover of all families isn't named if one of them has lost more Region
 })
 
 test("the status of several families ends with a Region that doesn't answer, not with a failback", async () => {
-  const [failedOver, unreachable] = [await rotated(), await rotated()]
+  const [failedOver, unreachable] = [await rotatedWorld(), await rotatedWorld()]
   await failedOver.run((family) => failOverOne(family, { lost: [US], confirm: failedOver.confirm }))
   unreachable.setLost(AP)
   const families = [await unreachable.run(readStatus), await failedOver.run(readStatus)]
@@ -156,7 +156,7 @@ test("the status of several families ends with a Region that doesn't answer, not
 })
 
 test('a family with only one Region is ready, with a note', async () => {
-  const world = await rotated({ clusters: SIX_HSMS.slice(0, 1) })
+  const world = await rotatedWorld({ clusters: SIX_HSMS.slice(0, 1) })
   expect(await world.run(checkFamily)).toMatchObject({
     state: 'ready',
     findings: [{ code: 'ONE_REGION' }],
@@ -164,7 +164,7 @@ test('a family with only one Region is ready, with a note', async () => {
 })
 
 test('for a user who is locked during a pause, check names the resume, whose plan names the stops', async () => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   await world.change('rotate', { pauseBefore: EU })
   world.hsms.lock(USER, EU)
   const screen = await screenOfCheck(world)
@@ -180,7 +180,7 @@ test('for a user who is locked during a pause, check names the resume, whose pla
 })
 
 test("a rollback's plan names the rotation that it undoes, and what it may replace", async () => {
-  const world = await rotated({ hooks: true })
+  const world = await rotatedWorld({ hooks: true })
   await world.change('rotate', { reason: 'CHG-1234' })
   await world.change('rollback', { dryRun: true })
   const screens = world.plans.map((plan) => textOf(renderPlan(plan)))
@@ -188,7 +188,7 @@ test("a rollback's plan names the rotation that it undoes, and what it may repla
 })
 
 test('the plan of a repair calls its password what the status calls it', async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   const names: string[] = []
   async function look(): Promise<void> {
     const { plan, status } = await world.change('repair', { dryRun: true })
@@ -214,13 +214,13 @@ test('a ready family has a step only if it has never been rotated', async () => 
 })
 
 test('an overdue rotation is the step of the status too', async () => {
-  const world = await rotated({ settings: { everyMs: 3_600_000 } })
+  const world = await rotatedWorld({ settings: { everyMs: 3_600_000 } })
   await world.time.pass(2 * 3_600_000)
   expect(commandsIn((await world.run(readStatus)).next)).toEqual(['lockstep rotate start payments'])
 })
 
 test('a locked user comes before a missing backup, which is the step after that', async () => {
-  const world = await rotated({ clusters: [...SIX_HSMS.slice(0, 2), { region: AP, hsms: 0 }] })
+  const world = await rotatedWorld({ clusters: [...SIX_HSMS.slice(0, 2), { region: AP, hsms: 0 }] })
   world.hsms.allBackups = []
   world.hsms.lock(USER, EU)
   expect(commandsIn(await screenOfCheck(world))[0]).toBe(REPAIR)
@@ -229,7 +229,7 @@ test('a locked user comes before a missing backup, which is the step after that'
 })
 
 test("--verbose adds each finding's own remedy, and still ends with the one step", async () => {
-  const world = await rotated({ clusters: [...SIX_HSMS.slice(0, 2), { region: AP, hsms: 0 }] })
+  const world = await rotatedWorld({ clusters: [...SIX_HSMS.slice(0, 2), { region: AP, hsms: 0 }] })
   world.hsms.allBackups = []
   world.hsms.lock(USER, EU)
   const [plain, verbose] = [await screenOfCheck(world), await screenOfCheck(world, true)]
@@ -243,7 +243,7 @@ test.each([
   'setPassword',
   'after-change',
 ])('a pause at %s fits on 24 rows, has no line twice, and has no date', async (name) => {
-  const world = await rotated({
+  const world = await rotatedWorld({
     hooks: true,
     clusters: SIX_HSMS,
     settings: { everyMs: 86_400_000 },

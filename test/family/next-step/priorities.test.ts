@@ -11,7 +11,7 @@ import { readRegions } from '../../../src/family/regions/read-family.js'
 import { commandsIn } from '../../assertions/screens.js'
 import { AP, EU, US, USER } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
-import { rotated, type World } from '../../world/world.js'
+import { rotatedWorld, type World } from '../../world/world.js'
 
 const DAY_MS = 86_400_000
 
@@ -96,7 +96,7 @@ test.each<[ProblemName, ProblemName]>([
 ])('the step for %s comes before that for %s', async (greaterName, lesserName) => {
   const greater: Problem = PROBLEMS[greaterName]
   const lesser: Problem = PROBLEMS[lesserName]
-  const world = await rotated({ settings: { everyMs: DAY_MS } })
+  const world = await rotatedWorld({ settings: { everyMs: DAY_MS } })
 
   await lesser.arrange?.(world)
   expect(await firstCommand(world, lesser.facts)).toMatch(lesser.command)
@@ -106,14 +106,14 @@ test.each<[ProblemName, ProblemName]>([
 })
 
 test('the step for a returned Region comes before that for another run, and takes over', async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   await failOver(world)
   await killRepair(world)
   expect(await firstCommand(world)).toBe('lockstep dr failback payments --take-over')
 })
 
 test('a family without a problem has no next step', async () => {
-  expect(await firstCommand(await rotated())).toBeUndefined()
+  expect(await firstCommand(await rotatedWorld())).toBeUndefined()
 })
 
 function firstCommand(world: World, facts?: RunFacts): Promise<string | undefined> {

@@ -8,7 +8,7 @@ import type { Condition } from '../../../src/family/regions/condition.js'
 import { readStatus } from '../../../src/status/status-report.js'
 import { commandsIn } from '../../assertions/screens.js'
 import { EU, US, USER } from '../../world/layout.js'
-import { rotated, type World } from '../../world/world.js'
+import { rotatedWorld, type World } from '../../world/world.js'
 
 const OTHER = new Secret('changed-by-hand')
 
@@ -19,7 +19,7 @@ test.each<[Condition, (world: World) => unknown]>([
   ['cold', (world) => world.hsms.remove(US)],
   ['stopped', failAfterChange],
 ])('check finds the condition %s, and status says the same afterward', async (condition, harm) => {
-  const world = await rotated({ utility: 'cmu', hooks: true })
+  const world = await rotatedWorld({ utility: 'cmu', hooks: true })
   await harm(world)
   const check = await world.run(checkFamily)
   const status = await world.run(readStatus)
@@ -32,7 +32,7 @@ test.each<[string, (world: World) => void]>([
   ['has another password in its PIN', changePin],
   ['has a replica that AWS reports as failed', replicateOverOther],
 ])("status isn't green for a secret that %s, and names the step of check", async (_, harm) => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   harm(world)
   await world.time.pass(3_600_000)
   const check = await world.run(checkFamily)
@@ -42,7 +42,7 @@ test.each<[string, (world: World) => void]>([
 })
 
 test("CMU's count of failed logins stops no Region whose HSMs still accept the login", async () => {
-  const world = await rotated({ utility: 'cmu', hooks: true })
+  const world = await rotatedWorld({ utility: 'cmu', hooks: true })
   for (const { hsm } of world.hsms.in(US)) {
     const user = hsm.findByName(USER)
     if (user) hsm.put({ ...user, failures: 5 })
@@ -53,13 +53,13 @@ test("CMU's count of failed logins stops no Region whose HSMs still accept the l
 })
 
 test("CMU's count of failed logins lets check pass, if the HSMs still accept the login", async () => {
-  const world = await rotated({ utility: 'cmu' })
+  const world = await rotatedWorld({ utility: 'cmu' })
   Object.assign(world.hsms.in(US)[0]?.hsm.findByName(USER) ?? {}, { failures: 5 })
   expect((await world.run(checkFamily)).state).toBe('ready')
 })
 
 test("a plan names the stop of a Region whose user is locked by CMU's count", async () => {
-  const world = await rotated({ utility: 'cmu', hooks: true })
+  const world = await rotatedWorld({ utility: 'cmu', hooks: true })
   world.hsms.lock(USER, EU)
   await world.change('repair')
   const planned = world.plans.at(-1)?.stages.flat() ?? []

@@ -14,7 +14,7 @@ import { runUtilitiesInProcess } from '../../harness/in-process-utilities.js'
 import { simulate } from '../../harness/simulator.js'
 import { A, ADMIN_STATE, AP, B, C, EU, STATE, US, USER } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
-import { rotated, type World } from '../../world/world.js'
+import { rotatedWorld, type World } from '../../world/world.js'
 
 const FOREIGN = 'belongs to other clusters'
 const OTHER_CERTIFICATE = '0'.repeat(64)
@@ -78,14 +78,14 @@ describe('a test cluster and production in one account', () => {
 })
 
 test("a Region that has only backups records its clones' certificate, and is held to it", async () => {
-  const world = await rotated(WITH_BACKUPS)
+  const world = await rotatedWorld(WITH_BACKUPS)
   expect(world.state(EU)?.certificate).toMatch(/^\w{64}$/)
   makeForeign(world, EU)
   expect((await errorOf(world.change('repair', { takeOver: true }))).message).toContain(FOREIGN)
 })
 
 test("a foreign state isn't merged, and another Region's trouble leads to no repair", async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   makeForeign(world, EU)
   world.overwriteSecret(US, new Secret('TEST-by-hand'))
   for (const { next, history } of [await world.run(readStatus), await world.run(checkFamily)]) {
@@ -95,7 +95,7 @@ test("a foreign state isn't merged, and another Region's trouble leads to no rep
 })
 
 test('a failover only warns, and keeps the histories apart', async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   makeForeign(world, EU)
   world.hsms.lock(USER)
   const { next } = await failOver(world)
@@ -108,7 +108,7 @@ test('a failover only warns, and keeps the histories apart', async () => {
 })
 
 test('a foreign admin-state stops everything that reads it, except a failover', async () => {
-  const world = await rotated({ secondAdmin: true })
+  const world = await rotatedWorld({ secondAdmin: true })
   const rotate = () =>
     world.run((family) => rotateAdmins(family, { confirm: world.confirm, takeOver: true }))
   await rotate()
@@ -125,7 +125,7 @@ test.each([
   US,
   EU,
 ])("password get fails in %s of an account without the family's cluster, unless a hook runs it", async (region) => {
-  const world = await rotated(WITH_BACKUPS)
+  const world = await rotatedWorld(WITH_BACKUPS)
   const get = (env = {}) => world.run((family) => getPassword(family, { region }, env))
   const { generation } = await get()
   world.settings = { ...world.settings, members: [{ ...world.settings.members[0], clusterId: C }] }
@@ -136,14 +136,14 @@ test.each([
 })
 
 test("password get works while CloudHSM's API doesn't answer", async () => {
-  const world = await rotated()
+  const world = await rotatedWorld()
   world.calls.at({ name: 'DescribeClusters' }, 'drop-before')
   const { password } = await world.run((family) => getPassword(family, {}, {}))
   expect(world.hsms.accept(USER, password)).toBe(true)
 })
 
 test("without a secret, a failover doesn't set a foreign state's password", async () => {
-  const world = await rotated({ secrets: 'none' })
+  const world = await rotatedWorld({ secrets: 'none' })
   const own = new Secret('TEST-production')
   makeForeign(world, EU)
   world.hsms.setPassword(USER, own, EU)

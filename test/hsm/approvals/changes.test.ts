@@ -24,7 +24,7 @@ import {
 } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
 import { keyPairOf, signerOf } from '../../world/signers.js'
-import { rotated, World } from '../../world/world.js'
+import { rotatedWorld, World } from '../../world/world.js'
 
 const MINUTE = 60_000
 const SIGNED: Layout = { quorum: 2, mfa: true, hooks: true }
@@ -43,7 +43,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   })
 
   test('a failover creates a missing user with signatures', async () => {
-    const world = await rotated({ ...SIGNED, utility })
+    const world = await rotatedWorld({ ...SIGNED, utility })
     world.hsms.deleteUser(USER, EU)
     await world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
     expect(world.works(EU)).toBe(true)
@@ -123,7 +123,7 @@ test.each<[string, (world: World) => unknown]>([
 })
 
 test('check asks for a signature only with --admin-login, and only for MFA', async () => {
-  const world = await rotated(SIGNED)
+  const world = await rotatedWorld(SIGNED)
   expect((await world.run((family) => checkFamily(family, {}))).state).toBe('ready')
   expect(world.calls.matching({ name: 'sign' })).toEqual([])
   await world.run((family) => checkFamily(family, { adminLogin: true }))

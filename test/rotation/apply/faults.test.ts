@@ -17,7 +17,7 @@ import {
   US,
   USER,
 } from '../../world/layout.js'
-import { RESPONSE_TIMEOUT_MS, rotated, World } from '../../world/world.js'
+import { RESPONSE_TIMEOUT_MS, rotatedWorld, World } from '../../world/world.js'
 
 const ALL = [US, EU, AP]
 const MANUAL_PASSWORD = new Secret('chosen-by-hand')
@@ -104,7 +104,7 @@ describe('the undo', () => {
   })
 
   test('a stage of several Regions is undone in all of them', async () => {
-    const world = await rotated({ secrets: 'none', hooks: true })
+    const world = await rotatedWorld({ secrets: 'none', hooks: true })
     const [{ password }] = world.published(US) as [Credential]
     world.applications.startStray(AP, world.published(AP))
     expect((await world.change('rotate')).undone).toEqual(ALL)
@@ -113,7 +113,7 @@ describe('the undo', () => {
   })
 
   test('an undo returns to a password that a person has set, and not to the leaked one', async () => {
-    const world = await rotated({ hooks: true })
+    const world = await rotatedWorld({ hooks: true })
     world.hsms.setPassword(USER, MANUAL_PASSWORD)
     for (const region of ALL) world.overwriteSecret(region, MANUAL_PASSWORD)
     world.applications.startStray(world.hsms.in(US)[1]?.hsmId ?? '', world.published(US))
@@ -194,14 +194,14 @@ describe('the undo', () => {
   })
 
   test('without a secret, no Region goes back unless all may', async () => {
-    const world = await rotated({ secrets: 'none', hooks: true })
+    const world = await rotatedWorld({ secrets: 'none', hooks: true })
     world.hsms.lock(USER, AP)
     world.calls.at({ name: 'setPassword', region: EU }, 'deny')
     expect(await world.change('rotate')).toMatchObject({ undone: [], stopped: ALL })
   })
 
   test('without a secret, a Region starts again by itself as long as no HSM has got a write', async () => {
-    const world = await rotated({ secrets: 'none', hooks: true })
+    const world = await rotatedWorld({ secrets: 'none', hooks: true })
     world.hsms.lock(USER, AP)
     world.calls.at({ name: 'before-change', region: AP }, 'partial')
     expect(await world.change('rotate')).toMatchObject({ undone: [US, EU], stopped: [AP] })
@@ -305,7 +305,7 @@ describe('a broken connection', () => {
 })
 
 test("a refusal by an HSM that has replaced the verified ones isn't forgotten", async () => {
-  const world = await rotated({ ...TWO_REGIONS, utility: 'cmu', hooks: true })
+  const world = await rotatedWorld({ ...TWO_REGIONS, utility: 'cmu', hooks: true })
   world.calls.at({ name: 'after-change', region: EU }, () => {
     const [verified] = world.hsms.in(EU)
     const { hsmId } = world.hsms.add(B)

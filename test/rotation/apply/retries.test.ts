@@ -9,7 +9,7 @@ import { atEachCall, TWO_REGIONS } from '../../world/each-call.js'
 import { EU, FIRST_PASSWORD, type Layout, US, USER } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
 import { BEGINNING } from '../../world/virtual-time.js'
-import { rotated, World } from '../../world/world.js'
+import { rotatedWorld, World } from '../../world/world.js'
 
 const MINUTE = 60_000
 const HOOKS: Layout = { ...TWO_REGIONS, hooks: true }
@@ -32,7 +32,7 @@ describe('a fault of AWS', () => {
   })
 
   test('if it is temporary, the rotation continues, with a warning for each retry', async () => {
-    const world = await rotated(HOOKS)
+    const world = await rotatedWorld(HOOKS)
     world.calls.at({ name: 'before-change' }, () => world.cloud.disturb([US], 'outage', 8000))
     expect((await world.change('rotate')).outcome).toBe('done')
     const failed = world.calls.all.filter(({ isAnswered }) => !isAnswered)
@@ -51,7 +51,7 @@ describe('a fault of AWS', () => {
   })
 
   test("a stage doesn't wait for AWS in order to stop a Region", async () => {
-    const world = await rotated(HOOKS)
+    const world = await rotatedWorld(HOOKS)
     world.calls.at({ name: 'ping', region: EU }, () =>
       world.calls.at({ name: 'PutSecretValue', region: EU }, 'drop-after'),
     )
@@ -171,7 +171,7 @@ describe('an after-change that fails', () => {
 })
 
 test('a failover repairs a Region although its before-change fails', async () => {
-  const world = await rotated(HOOKS)
+  const world = await rotatedWorld(HOOKS)
   world.hsms.lock(USER, EU)
   world.calls.at({ name: 'before-change' }, 'partial')
   const { outcome } = await world.run((family) =>
@@ -191,7 +191,7 @@ describe('a Region whose password the state lacks', () => {
   })
 
   test('starts with one that a person has set, which still stops a rollback', async () => {
-    const world = withEuPassword(await rotated(HOOKS))
+    const world = withEuPassword(await rotatedWorld(HOOKS))
     world.calls.at({ name: 'before-change', region: EU }, 'partial')
     expect(await world.change('rotate')).toMatchObject({ undone: [EU], working: [US, EU] })
     expect(world.runs(EU)).toBe(true)

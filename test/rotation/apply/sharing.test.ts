@@ -7,7 +7,7 @@ import { commandsIn } from '../../assertions/screens.js'
 import { keysSeenBy } from '../../scenarios/key-checker.js'
 import { TWO_REGIONS } from '../../world/each-call.js'
 import { B, EU, FIRST_PASSWORD, INACTIVE, type Layout, US, USER } from '../../world/layout.js'
-import { rotated, World } from '../../world/world.js'
+import { rotatedWorld, World } from '../../world/world.js'
 
 const ALTERNATING: Layout = {
   ...TWO_REGIONS,
@@ -39,7 +39,7 @@ test.each([
 })
 
 test('a rollback shares the newer keys before applications get the previous user', async () => {
-  const world = await rotated(ALTERNATING)
+  const world = await rotatedWorld(ALTERNATING)
   world.hsms.makeKey(US, 'newer', { owner: INACTIVE })
   let hiddenAtRestart: unknown
   world.calls.at({ name: 'after-change' }, () => {
@@ -50,7 +50,7 @@ test('a rollback shares the newer keys before applications get the previous user
 })
 
 test("a key that can't be shared doesn't hold up a rollback, but is named", async () => {
-  const world = await rotated(ALTERNATING)
+  const world = await rotatedWorld(ALTERNATING)
   world.hsms.makeKey(US, 'newer', { owner: INACTIVE })
   world.calls.at({ name: 'shareKey' }, 'deny', 'always')
   const { outcome, findings } = await world.change('rollback')
@@ -73,14 +73,14 @@ test('a rotation away from a locked user goes on, and its step brings the keys b
 })
 
 test("a resume doesn't forget that an earlier stage couldn't share", async () => {
-  const world = await rotated(ALTERNATING)
+  const world = await rotatedWorld(ALTERNATING)
   world.hsms.lock(INACTIVE, US)
   await world.change('rotate', { pauseBefore: EU })
   expect((await world.change('resume')).outcome).toBe('partial')
 })
 
 test('if a tool has overwritten the secret, the verified password shares the keys', async () => {
-  const world = await rotated(ALTERNATING)
+  const world = await rotatedWorld(ALTERNATING)
   world.hsms.makeKey(EU, 'newer', { owner: INACTIVE })
   world.overwriteSecret(EU, new Secret('from-a-template'), INACTIVE)
   expect((await world.change('rotate')).outcome).toBe('done')
@@ -88,7 +88,7 @@ test('if a tool has overwritten the secret, the verified password shares the key
 })
 
 test("a repair keeps the inactive user's password that a person has set, also on replaced HSMs", async () => {
-  const world = await rotated({ ...ALTERNATING, switches: { addedHsmUsers: 'sibling' } })
+  const world = await rotatedWorld({ ...ALTERNATING, switches: { addedHsmUsers: 'sibling' } })
   const byHand = new Secret('chosen-by-hand')
   world.hsms.setPassword(USER, byHand)
   const [old] = world.hsms.in(EU)
@@ -107,7 +107,7 @@ test('a key that the former user makes during the bake time is shared too, altho
 })
 
 test("a started cluster doesn't get a password that may have leaked, and isn't ready before a rotation", async () => {
-  const world = await rotated({
+  const world = await rotatedWorld({
     ...ALTERNATING,
     clusters: [
       { region: US, hsms: 1 },

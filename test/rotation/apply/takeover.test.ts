@@ -12,7 +12,7 @@ import { HSM_WRITES, isHook } from '../../world/calls.js'
 import { atEachCall, TWO_REGIONS } from '../../world/each-call.js'
 import { EU, STATE, US } from '../../world/layout.js'
 import type { Process } from '../../world/process.js'
-import { RESPONSE_TIMEOUT_MS, rotated, type World } from '../../world/world.js'
+import { RESPONSE_TIMEOUT_MS, rotatedWorld, type World } from '../../world/world.js'
 
 /** A little more than the 5 s for which a run trusts a confirmation of its lease. */
 const LONGER_THAN_TRUSTED_MS = 6000
@@ -46,7 +46,11 @@ test.each(
 })
 
 test('a run that is taken over late in its bake time logs in no more', async () => {
-  const world = await rotated({ ...TWO_REGIONS, hooks: true, settings: { bakeTimeMs: 59_000 } })
+  const world = await rotatedWorld({
+    ...TWO_REGIONS,
+    hooks: true,
+    settings: { bakeTimeMs: 59_000 },
+  })
   const rotation = world.startChange('rotate')
   await world.time.pass(10_000)
   world.calls.all.length = 0
@@ -56,7 +60,7 @@ test('a run that is taken over late in its bake time logs in no more', async () 
 })
 
 test("a lease isn't trusted if its confirmation has grown old while another Region's was awaited", async () => {
-  const world = await rotated(TWO_REGIONS)
+  const world = await rotatedWorld(TWO_REGIONS)
   const frozen = world.start(async (family) => {
     const leases = new Leases(family, RESPONSE_TIMEOUT_MS, new Retries(family))
     await leases.take(readableRegions(await readRegions(family, Skip.NOTHING)))

@@ -28,7 +28,7 @@ import {
   USER,
 } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
-import { rotated, World } from '../../world/world.js'
+import { rotatedWorld, World } from '../../world/world.js'
 
 const OTHER_PASSWORD = new Secret('another-password')
 const COLD: Layout = {
@@ -48,7 +48,7 @@ function startAdminRotation(world: World, request?: Partial<ChangeOptions>, opti
 
 /** Returns a world whose users and admins have both been rotated. */
 async function withRotatedAdmins(layout?: Layout): Promise<World> {
-  const world = await rotated({ secondAdmin: true, ...layout })
+  const world = await rotatedWorld({ secondAdmin: true, ...layout })
   expect(await startAdminRotation(world).result()).toMatchObject({ outcome: 'done' })
   return world
 }
@@ -171,7 +171,7 @@ describe('rotate admin', () => {
   })
 
   test('adopts a mistyped password nowhere, and no command tries it twice', async () => {
-    const world = await rotated({ secondAdmin: true, ...COLD })
+    const world = await rotatedWorld({ secondAdmin: true, ...COLD })
     setAdminPasswordSource(world, world.sourceOf(OTHER_PASSWORD))
     expect(await errorOf(startAdminRotation(world).result())).toMatchObject({
       code: 'ADMIN_REFUSED',
@@ -185,7 +185,7 @@ describe('rotate admin', () => {
   })
 
   test('that has half changed the admin leaves the second one to act, and finishes if run again', async () => {
-    const world = await rotated({ secondAdmin: 'existing' })
+    const world = await rotatedWorld({ secondAdmin: 'existing' })
     world.calls.at({ name: 'setPassword', user: ADMIN }, 'partial')
     const paused = await startAdminRotation(world).result()
     expect(paused.outcome).toBe('paused')
