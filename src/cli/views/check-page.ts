@@ -5,6 +5,7 @@ import type { FamilyCheck } from '../../check/check-family.js'
 import type { GlobalFlags } from '../../core/errors/global-flags.js'
 import { userName } from '../../core/model/hsm-user.js'
 import { formatDay, formatDuration, formatMinute } from '../../core/text/format.js'
+import { mostUrgentStep } from '../../family/next-step/several-families.js'
 import type { Row } from '../render/blocks.js'
 import { Facts, Table } from '../render/blocks.js'
 import { renderReport, section, toHtml } from '../render/html.js'
@@ -20,7 +21,7 @@ import {
 } from './check.js'
 import { historyTable } from './history.js'
 import { describePasswordAge } from './status.js'
-import { lastStep, renderSteps } from './step.js'
+import { renderSteps } from './step.js'
 
 const TERMS = new Facts(
   [
@@ -60,7 +61,10 @@ export function renderCheckPage(
       sorted.flatMap((family) => standbyRows(family, checkedAt)),
     ),
   ]
-  const findings = [...renderProblems(sorted, true), ...renderSteps(lastStep(worstLast(families)))]
+  const findings = [
+    ...renderProblems(sorted, true),
+    ...renderSteps(mostUrgentStep(worstLast(families))),
+  ]
   const details = sorted.map((check) => {
     return section(families.length > 1 ? verdictOnChecks([check]) : 'Regions and history', [
       `Users: ${check.users.map(userName).join(', ') || 'not known'}`,

@@ -2,6 +2,7 @@
 
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
 import { formatList } from '../../core/text/format.js'
+import { mostUrgentStep } from '../../family/next-step/several-families.js'
 import type { Condition } from '../../family/regions/condition.js'
 import type { Finding, Readiness } from '../../family/results/findings.js'
 import { isAboutKeys, readinessOf } from '../../family/results/findings.js'
@@ -12,7 +13,7 @@ import type { Text, Verdict } from '../render/style.js'
 import { cellOf, paint, timeText } from '../render/style.js'
 import { listProblems, problemsOf, renderHiddenNotesHint } from './findings.js'
 import { describePasswordAge, renderOutage } from './status.js'
-import { lastStep, renderSteps } from './step.js'
+import { renderSteps } from './step.js'
 
 /** What `check` prints as JSON. `checkedAt` is UTC, ISO 8601. */
 export interface CheckReport {
@@ -50,7 +51,7 @@ const SHOWN_NOTES: readonly Finding['code'][] = ['STARTED', 'OLD_BACKUP']
  */
 export function renderCheck({ families }: CheckReport, verbose = false): Block[] {
   const sorted = worstLast(families)
-  const step = renderSteps(lastStep(sorted))
+  const step = renderSteps(mostUrgentStep(sorted))
   if (families.length === 1 || verbose)
     return paragraphs(...sorted.map((check) => renderFamilyCheck(check, verbose)), step)
 

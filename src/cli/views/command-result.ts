@@ -1,6 +1,7 @@
 // The last screen of a change, for one family or for several, and each family's notification.
 
 import type { Step } from '../../core/errors/step.js'
+import { mostUrgentStep } from '../../family/next-step/several-families.js'
 import type { Notice } from '../../family/notify/notify.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import {
@@ -16,7 +17,7 @@ import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
 import { errorProblem, renderError, toErrorReport } from './errors.js'
 import { listProblems } from './findings.js'
-import { lastStep, renderSteps } from './step.js'
+import { renderSteps } from './step.js'
 
 /** A `Notice` whose lines haven't been drawn yet. */
 export type NoticeView = Omit<Notice, 'lines'> & { readonly lines: readonly Block[] }
@@ -73,7 +74,7 @@ export function renderResults<Result extends CommandResult>(
     ),
     renderSteps(
       ...viewResults.flatMap((result) => [result.delivery, ...(view.firstSteps?.(result) ?? [])]),
-      lastStep(byOutcome(unplanned)),
+      mostUrgentStep(byOutcome(unplanned)),
     ),
   )
 }

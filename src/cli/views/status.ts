@@ -5,6 +5,7 @@ import { distinctBy } from '../../core/collections.js'
 import { type ErrorCode, Message, Quotation } from '../../core/errors/errors.js'
 import { formatList } from '../../core/text/format.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
+import { mostUrgentStep } from '../../family/next-step/several-families.js'
 import { isRefusing } from '../../family/regions/condition.js'
 import type {
   GenerationStatus,
@@ -21,7 +22,7 @@ import type { Text, Verdict } from '../render/style.js'
 import { joinText, paint, sortByTone, timeText } from '../render/style.js'
 import { listProblems } from './findings.js'
 import { shortCallerName } from './history.js'
-import { lastStep, renderSteps } from './step.js'
+import { renderSteps } from './step.js'
 
 /** What screens call each kind of change that can be unfinished. */
 export const CHANGE_NAMES: Record<ChangingKind, string> = {
@@ -68,7 +69,7 @@ export function renderStatus(families: readonly StatusWithStep[], verbose = fals
       ...otherVerdicts.map(({ tone, text }) => problem(tone, text)),
       ...listProblems(families, (status) => problemsOfStatus(status, verbose)),
     ],
-    renderSteps(lastStep(byUrgency(families))),
+    renderSteps(mostUrgentStep(byUrgency(families))),
   )
 }
 

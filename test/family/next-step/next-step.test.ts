@@ -11,10 +11,10 @@ import { renderResults } from '../../../src/cli/views/command-result.js'
 import { renderPlan } from '../../../src/cli/views/plan.js'
 import { planHeadline } from '../../../src/cli/views/plan-wording.js'
 import { byUrgency } from '../../../src/cli/views/status.js'
-import { lastStep } from '../../../src/cli/views/step.js'
 import { LockstepCommand } from '../../../src/core/errors/command.js'
 import { NO_GLOBAL_FLAGS } from '../../../src/core/errors/global-flags.js'
 import { Secret } from '../../../src/core/text/secret.js'
+import { mostUrgentStep } from '../../../src/family/next-step/several-families.js'
 import { PROMPT } from '../../../src/family/settings/password-source.js'
 import { readStatus } from '../../../src/status/status-report.js'
 import { errorOf } from '../../assertions/errors.js'
@@ -128,7 +128,7 @@ test("the status of several families ends with a paused family's step, not with 
   const paused = await rotatedWorld()
   await paused.change('rotate', { pauseBefore: EU })
   const families = [await paused.run(readStatus), await new World().run(readStatus)]
-  expect(commandsIn(lastStep(byUrgency(families)))[0]).toBe('lockstep rotate resume payments')
+  expect(commandsIn(mostUrgentStep(byUrgency(families)))[0]).toBe('lockstep rotate resume payments')
 })
 
 test("a failover of all families isn't named if one of them has lost more Regions", () => {
@@ -137,7 +137,7 @@ test("a failover of all families isn't named if one of them has lost more Region
     return { family, next: { instruction: 'Fail over:', command } }
   }
   const screens = [[AP], [US, AP]].map((lost) =>
-    lastStep([failOver('payments', lost), failOver('cards', [AP])]),
+    mostUrgentStep([failOver('payments', lost), failOver('cards', [AP])]),
   )
   expect(screens.flatMap(commandsIn)).toEqual([
     `lockstep dr failover --all --lost ${AP}`,
@@ -150,7 +150,7 @@ test("the status of several families ends with a Region that doesn't answer, not
   await failedOver.run((family) => failOverOne(family, { lost: [US], confirm: failedOver.confirm }))
   unreachable.setLost(AP)
   const families = [await unreachable.run(readStatus), await failedOver.run(readStatus)]
-  expect(commandsIn(lastStep(byUrgency(families)))).toEqual([
+  expect(commandsIn(mostUrgentStep(byUrgency(families)))).toEqual([
     `lockstep dr failover payments --lost ${AP}`,
   ])
 })

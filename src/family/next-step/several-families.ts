@@ -1,0 +1,49 @@
+// Chooses the one step with which a screen about several families ends. Each family's own step has
+// been put into words by then, since its notification and its JSON need it, and it may be the remedy
+// of an error. So this file only selects a step, and says which family it's for.
+
+import { isDeepStrictEqual } from 'node:util'
+import { LockstepCommand } from '../../core/errors/command.js'
+import type { Step } from '../../core/errors/step.js'
+import { uncapitalize } from '../../core/text/format.js'
+
+/** A family's name with its next step. */
+export interface FamilyStep {
+  readonly family: string
+  readonly next: Step | null
+}
+
+/**
+ * Returns the step of the most urgent family that has one, or null if none has.
+ * @param families sorted as on the screen, with the most urgent last
+ */
+export function mostUrgentStep(families: readonly FamilyStep[]): Step | null {
+  const { family, next: step } = families.findLast(({ next }) => next !== null) ?? {}
+  if (!family || !step) return null
+  return mustNameFamily(step, families) ? forFamily(family, step) : step
+}
+
+/** Tells whether a step would seem to be for all of these families, although it isn't. */
+function mustNameFamily(step: Step, families: readonly FamilyStep[]): boolean {
+  if (!(step.command instanceof LockstepCommand))
+    return families.some(({ next }) => !isDeepStrictEqual(next, step))
+  // One of lockstep's commands names its family, or has `--all`. But with `--all`, a failover's
+  // `--lost` would replace the longer list of a family that has lost more Regions.
+  const lostLists = new Set(families.flatMap(({ next }) => lostFlagOf(next) ?? []))
+  return Boolean(lostFlagOf(step)) && lostLists.size > 1
+}
+
+/** Names the family in a step's command if that is one of lockstep's, and else in its instruction. */
+function forFamily(family: string, step: Step): Step {
+  if (!(step.command instanceof LockstepCommand))
+    return { ...step, instruction: `For ${family}, ${uncapitalize(step.instruction)}` }
+  const { name, flags } = step.command
+  return { ...step, command: new LockstepCommand(name, { ...flags, all: false }, [family]) }
+}
+
+/** Returns the Regions of a step's `--lost` as one text, if it has that flag. */
+function lostFlagOf(step: Step | null): string | undefined {
+  return step?.command instanceof LockstepCommand
+    ? step.command.flags['lost']?.toString()
+    : undefined
+}
