@@ -43,11 +43,11 @@ import {
   type Finding,
   Findings,
   isAboutKeys,
+  needingManualFix,
   type Readiness,
   readinessOf,
-  uncuredByChange,
+  sortBySeverity,
   withNextStep,
-  worstFirst,
 } from '../family/results/findings.js'
 import { readSecrets } from '../family/secrets/published-secret.js'
 import type { TargetId } from '../hsm/api/target.js'
@@ -176,7 +176,7 @@ export async function checkFamily(
     .filter(({ clusters }) => options.identifiesCaller && clusters !== null)
     .map(({ name }) => family.scopeOf(name))
   const callers = await findCallers(family.aws, scopes)
-  const findings = worstFirst([
+  const findings = sortBySeverity([
     ...checked.flatMap((health) => health.findings.all),
     ...familyFindings.all,
   ])
@@ -312,7 +312,7 @@ function stepAfterCheck(
   { allRegions, skip, checked, familyFindings }: CheckResults,
   findings: readonly Finding[],
 ): Step | null {
-  const uncured = uncuredByChange(findings)
+  const uncured = needingManualFix(findings)
   const [first, blocker] = [uncured[0], uncured.find(blocksChanges)]
   const checkAgainStep = {
     instruction: 'When you have fixed that, check again:',
@@ -321,7 +321,7 @@ function stepAfterCheck(
   return nextStep(family, allRegions, skip, {
     seen: observationsOfChecks(checked),
     needs: [...checked.flatMap((health) => health.findings.needs), ...familyFindings.needs],
-    urgentRemedy: blocker ? followedBy(blocker.remedy, checkAgainStep) : null,
+    blockerRemedy: blocker ? followedBy(blocker.remedy, checkAgainStep) : null,
     otherRemedy: first ? followedBy(first.remedy, checkAgainStep) : null,
   })
 }

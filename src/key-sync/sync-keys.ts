@@ -33,7 +33,7 @@ import { readFamily } from '../family/regions/read-family.js'
 import type { RegionsByName } from '../family/regions/region.js'
 import type { CommandResult, Outcome } from '../family/results/command-result.js'
 import { FailedResult, toCommandResult, unchangedResult } from '../family/results/command-result.js'
-import { Findings, uncuredByChange, withNextStep } from '../family/results/findings.js'
+import { Findings, needingManualFix, withNextStep } from '../family/results/findings.js'
 import { includedRegions } from '../family/settings/skip.js'
 import { type KeySyncContext, withKeySyncContext } from './clusters.js'
 import {
@@ -357,7 +357,7 @@ function stepAfterSync(
   const workingRegions = plan.unlisted.all.length > 0 ? [] : [...plan.from, ...plan.to]
   const seen = new Map(workingRegions.map((region) => [region, { probe: 'accepted' } as const]))
   // A user whose keys couldn't be listed may be the reason for the other findings.
-  const remedy = uncuredByChange([...plan.unlisted.all, ...findings])[0]?.remedy ?? null
+  const remedy = needingManualFix([...plan.unlisted.all, ...findings])[0]?.remedy ?? null
   return nextStep(family, allRegions, skip, {
     seen,
     needs,

@@ -7,7 +7,7 @@ import { Skip } from '../core/model/skip.js'
 import { formatList } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { chooseAdvice } from '../family/next-step/choose-advice.js'
-import { deliveryStep } from '../family/next-step/delivery.js'
+import { deliveryStepIfNeeded } from '../family/next-step/delivery.js'
 import { stepInputs } from '../family/next-step/facts.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { toStep } from '../family/next-step/to-step.js'
@@ -242,6 +242,6 @@ function resultOf(
     status,
     next: toStep(advice, family),
     advice: () => advice,
-    delivery: plan.kind.hasApplications ? deliveryStep(family, status) : undefined,
+    delivery: plan.kind.hasApplications ? deliveryStepIfNeeded(family, status) : undefined,
   }
 }

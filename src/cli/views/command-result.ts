@@ -5,10 +5,10 @@ import { mostUrgentStep } from '../../family/next-step/several-families.js'
 import type { Notice } from '../../family/notify/notify.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import {
-  byOutcome,
   exitCodeFor,
   FailedResult,
   OUTCOMES,
+  sortByOutcome,
 } from '../../family/results/command-result.js'
 import { LeaseLostError } from '../../family/state/stored-state.js'
 import type { Block } from '../render/blocks.js'
@@ -74,7 +74,7 @@ export function renderResults<Result extends CommandResult>(
     ),
     renderSteps(
       ...viewResults.flatMap((result) => [result.delivery, ...(view.firstSteps?.(result) ?? [])]),
-      mostUrgentStep(byOutcome(unplanned)),
+      mostUrgentStep(sortByOutcome(unplanned)),
     ),
   )
 }

@@ -47,7 +47,9 @@ export const COMMANDS_WITH_PLAN = {
 
 type FlagTable = typeof COMMANDS_WITHOUT_PLAN & typeof COMMANDS_WITH_PLAN
 
+/** The name of a command that a step can suggest, such as `rotate start`. */
 export type CommandName = keyof FlagTable
+/** The name of a command that changes no password and no key. */
 export type CommandWithoutPlan = keyof typeof COMMANDS_WITHOUT_PLAN
 /** The commands that take a family's name. */
 export type FamilyCommandName = Exclude<CommandName, 'approve' | 'clusters list'>
@@ -60,8 +62,8 @@ export type FlagsOf<Name extends CommandName> = {
   readonly [Flag in FlagTable[Name][number]]?: FlagValues[string]
 }
 
-/** The commands that don't work on a family accept only these of the global flags. */
-const REPEATS_ONLY: { readonly [Name in CommandName]?: readonly GlobalFlagName[] } = {
+/** The global flags that a command accepts, for the commands that don't accept all of them. */
+const ACCEPTED_GLOBAL_FLAGS: { readonly [Name in CommandName]?: readonly GlobalFlagName[] } = {
   approve: [],
   'clusters list': ['profile'],
 }
@@ -104,6 +106,7 @@ export class ExternalCommand {
 /** A whole command for a person to paste. Screens give it a line of its own, and never wrap it. */
 export type AnyCommand = LockstepCommand | ExternalCommand
 
+/** Tells whether a value is a command, either lockstep's or another program's. */
 export function isCommand(value: unknown): value is AnyCommand {
   return value instanceof LockstepCommand || value instanceof ExternalCommand
 }
@@ -116,7 +119,8 @@ export function formatCommand(command: AnyCommand, globalFlags: GlobalFlags): st
   if (command instanceof ExternalCommand) return command.text
   const { name, args, flags } = command
   const added = Object.entries(globalFlags).filter(
-    ([flag]) => !flags[flag] && (REPEATS_ONLY[name]?.some((one) => one === flag) ?? true),
+    ([flag]) =>
+      !flags[flag] && (ACCEPTED_GLOBAL_FLAGS[name]?.some((accepted) => accepted === flag) ?? true),
   )
   const words = [...formatFlags(flags), ...formatFlags(Object.fromEntries(added))]
   return printable(['lockstep', name, ...args.map(shellQuote), ...words].join(' '))
@@ -126,7 +130,7 @@ export function formatCommand(command: AnyCommand, globalFlags: GlobalFlags): st
 export function formatFlags(flags: FlagValues): string[] {
   return Object.entries(flags).flatMap(([name, value]) => {
     if (value === true) return `--${name}`
-    return [value || []].flat().map((one) => `--${name} ${shellQuote(one)}`)
+    return [value || []].flat().map((item) => `--${name} ${shellQuote(item)}`)
   })
 }
 

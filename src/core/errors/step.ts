@@ -28,13 +28,13 @@ export type RequiredChange =
   | { readonly needs: 'keys'; readonly from?: RegionName }
 
 /**
- * The way out of a finding: something that a person does, or a change that the family needs. A
+ * What cures a finding: something that a person does, or a change that the family needs. A
  * finding can't name a change's command itself, since another change may have to come first.
  */
-export type Remedy = OwnRemedy | RequiredChange
+export type Remedy = ManualRemedy | RequiredChange
 
 /** Something that a person does about a finding: a sentence, or a step that changes no HSM. */
-export type OwnRemedy = string | Step<LockstepCommand<CommandWithoutPlan> | ExternalCommand>
+export type ManualRemedy = string | Step<LockstepCommand<CommandWithoutPlan> | ExternalCommand>
 
 /** Joins two steps. The second continues the first, or is its alternative if that has a command. */
 export function joinSteps(first: Step | null, second: Step | null): Step | null {
@@ -50,20 +50,20 @@ export function followedBy(remedy: Step | null, then: Step): Step {
 }
 
 /** A step as a file stores it, with its commands as text. */
-interface PrintedStep {
+interface SerializedStep {
   instruction: string
   command?: string
-  alternative?: Omit<PrintedStep, 'alternative'>
+  alternative?: Omit<SerializedStep, 'alternative'>
 }
 
 /** Returns what `--json` would print for a step. */
-export function printedStep(step: Step | null, globalFlags: GlobalFlags): PrintedStep | null {
+export function serializeStep(step: Step | null, globalFlags: GlobalFlags): SerializedStep | null {
   return JSON.parse(JSON.stringify(step, commandsAsText(globalFlags)))
 }
 
 /** Returns the lines of a step. Its alternative comes last, after "Or:". */
-export function stepLines(step: Step | null, lead = ''): (string | AnyCommand)[] {
+export function stepLines(step: Step | null, prefix = ''): (string | AnyCommand)[] {
   if (step === null) return []
   const { instruction, command, alternative = null } = step
-  return [lead + instruction, ...(command ? [command] : []), ...stepLines(alternative, 'Or: ')]
+  return [prefix + instruction, ...(command ? [command] : []), ...stepLines(alternative, 'Or: ')]
 }

@@ -16,10 +16,10 @@ import {
   type Finding,
   Findings,
   mergeFindings,
+  needingManualFix,
   needsOf,
-  uncuredByChange,
+  sortBySeverity,
   withNextStep,
-  worstFirst,
 } from '../../family/results/findings.js'
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import type { FamilyFailover } from './family-failover.js'
@@ -71,7 +71,7 @@ export function concludeFailover(
     needsCluster,
     holdsJobs: isRecorded(checked) && family.settings.everyMs !== undefined,
     isDryRun: run.request.dryRun === true,
-    findings: [...worstFirst(mergeFindings([...repairs, ...regions])), ...notesOn(run)],
+    findings: [...sortBySeverity(mergeFindings([...repairs, ...regions])), ...notesOn(run)],
     change,
     delivery: change?.delivery,
   }
@@ -144,7 +144,7 @@ function stepFacts(
       (one) =>
         checkedCondition(one) === 'stopped' || one.region?.state.document.generations.length === 0,
     )
-  const remedy = (error ?? uncuredByChange(findings)[0])?.remedy ?? null
+  const remedy = (error ?? needingManualFix(findings)[0])?.remedy ?? null
   const instruction =
     'If one Region is in the way, add --skip with its name to repair the others first.'
   const canSkip = error !== null && broken.length > 1
@@ -154,14 +154,14 @@ function stepFacts(
   return {
     seen: observationsOfChecks(checked),
     needs: needsOf(findings),
-    urgentRemedy: canSkip ? joinSteps(remedy, { instruction }) : remedy,
+    blockerRemedy: canSkip ? joinSteps(remedy, { instruction }) : remedy,
     failover: {
       isDone: outcome === 'done',
       lacksPassword:
         error === null &&
         (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
       startable: needsCluster ? [] : [...added, ...(isUnstarted ? run.toStart : [])],
-      again: { lost: [...new Set([...request.lost, ...skip.lost])], start, skip: skip.names },
+      rerunFlags: { lost: [...new Set([...request.lost, ...skip.lost])], start, skip: skip.names },
     },
   }
 }

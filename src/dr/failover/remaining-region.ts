@@ -26,7 +26,7 @@ import { deliverPasswordStep } from '../../family/next-step/delivery.js'
 import type { Condition } from '../../family/regions/condition.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { startedClusters } from '../../family/regions/targets.js'
-import { type Finding, worstFirst } from '../../family/results/findings.js'
+import { type Finding, sortBySeverity } from '../../family/results/findings.js'
 import type { Outage } from '../../family/state/document.js'
 import { isPending } from '../../family/state/history.js'
 import { beginOutage, outagesSinceFailback } from '../../family/state/outages.js'
@@ -116,7 +116,7 @@ export function summarizeRegion(
     hsms: health.hsmCount,
     keys: countKeys(health.family.settings, health.keys, health.name),
     backupAt: backups[0]?.backup.createdAt ?? null,
-    findings: worstFirst(health.findings.all),
+    findings: sortBySeverity(health.findings.all),
     create: backups.filter(({ cluster }) => cluster === undefined).flatMap(createClusterSteps),
   }
 }

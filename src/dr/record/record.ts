@@ -5,7 +5,7 @@ import { findCallers } from '../../aws/aws.js'
 import { groupBy } from '../../core/collections.js'
 import { withoutErrors } from '../../core/errors/errors.js'
 import type { GlobalFlags } from '../../core/errors/global-flags.js'
-import { printedStep } from '../../core/errors/step.js'
+import { serializeStep } from '../../core/errors/step.js'
 import { isClusterId, isRegionName } from '../../core/ids.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { FamilyOutcome } from '../../family/context/families.js'
@@ -141,7 +141,7 @@ function recordOutcome(
     error: error && {
       code: error.code,
       message: error.message,
-      remedy: printedStep(error.remedy, globalFlags),
+      remedy: serializeStep(error.remedy, globalFlags),
     },
   }
 }
@@ -165,9 +165,9 @@ function recordFamily(
       severity,
       region,
       message: String(message),
-      remedy: printedStep(remedy, globalFlags),
+      remedy: serializeStep(remedy, globalFlags),
     })),
-    next: printedStep(ending.next, globalFlags),
+    next: serializeStep(ending.next, globalFlags),
   }
 }
 

@@ -12,25 +12,25 @@ import {
   canRotate,
 } from './change-advice.js'
 import { adviceForColdCluster, adviseFailback } from './during-outage.js'
-import type { EndedFailover, StepInputs } from './facts.js'
+import type { FailoverFacts, StepInputs } from './facts.js'
 
 /**
  * Advises how to complete a failover, or else the failback. Returns null if the failover is done
  * and no outage is recorded.
  */
-export function adviceAfterFailover(inputs: StepInputs, failover: EndedFailover): Advice | null {
+export function adviceAfterFailover(inputs: StepInputs, failover: FailoverFacts): Advice | null {
   if (!failover.isDone) return adviseCompletingFailover(inputs, failover)
   return inputs.status.outage && (adviceForColdCluster(inputs) ?? adviseFailback(inputs))
 }
 
-function adviseCompletingFailover(inputs: StepInputs, failover: EndedFailover): Advice {
-  const { family, skip, unreachable, urgentRemedy } = inputs
-  const { again, startable } = failover
+function adviseCompletingFailover(inputs: StepInputs, failover: FailoverFacts): Advice {
+  const { family, skip, unreachable, blockerRemedy } = inputs
+  const { rerunFlags, startable } = failover
   if (skip.regions.length + unreachable.length === family.settings.regions.length)
     return { action: { type: 'remedy' }, reason: 'no-region-left' }
 
-  const lost = [...again.lost, ...unreachable]
-  const action: FailoverAction = { type: 'dr failover', ...again, lost }
+  const lost = [...rerunFlags.lost, ...unreachable]
+  const action: FailoverAction = { type: 'dr failover', ...rerunFlags, lost }
   if (unreachable.length > 0)
     return { action, reason: { type: 'if-also-lost', names: unreachable } }
   if (startable.length > 0) return { action, reason: { type: 'cold', names: startable } }
@@ -43,11 +43,11 @@ function adviseCompletingFailover(inputs: StepInputs, failover: EndedFailover): 
     adviceForUnknownPassword(inputs, failover) ??
     adviceForRefusedInactiveUser(inputs) ??
     adviceForUserWithoutKeys(inputs) ??
-    remedyThen(urgentRemedy, failOverAgain)
+    remedyThen(blockerRemedy, failOverAgain)
   )
 }
 
-function adviceForUnknownPassword(inputs: StepInputs, failover: EndedFailover): Advice | null {
+function adviceForUnknownPassword(inputs: StepInputs, failover: FailoverFacts): Advice | null {
   const [user] = inputs.family.settings.users
   return failover.lacksPassword ? adviseTypingCurrent(inputs, user, 'password-unknown') : null
 }

@@ -120,7 +120,7 @@ function adviceForOtherRun(inputs: StepInputs): Advice | null {
 /** Advises the remedy of an error that would make any change fail. */
 function adviceForBlocker(inputs: StepInputs): Advice | null {
   const error = inputs.status.regions.find((region) => region.error)?.error
-  const remedy = inputs.urgentRemedy ?? error?.remedy
+  const remedy = inputs.blockerRemedy ?? error?.remedy
   if (remedy) return fromRemedy(remedy)
   return error ? adviseRecheck(inputs) : null
 }

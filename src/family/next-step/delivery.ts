@@ -8,7 +8,7 @@ import type { Status } from '../regions/status.js'
  * Returns the `password get` step after a change, if the family has neither a secret nor an
  * `after-change` hook. In that case, the operator has to give the password to the applications.
  */
-export function deliveryStep(family: FamilyContext, status: Status): Step | undefined {
+export function deliveryStepIfNeeded(family: FamilyContext, status: Status): Step | undefined {
   const { secret, hooks } = family.settings
   // A Region that is still `changing` counts too if the new password is already the one that its
   // applications must use.
@@ -25,7 +25,10 @@ export function deliveryStep(family: FamilyContext, status: Status): Step | unde
   return deliverPasswordStep(family, changed, status.desired?.id)
 }
 
-/** Each family, user and Region gets a file of its own, since a screen may have several of these steps. */
+/**
+ * Returns the step that writes these Regions' password to a file. Each family, user and Region gets a
+ * file of its own, since a screen may have several of these steps.
+ */
 export function deliverPasswordStep(
   family: FamilyContext,
   regions: readonly string[],

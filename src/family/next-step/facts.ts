@@ -1,4 +1,4 @@
-// What the choice of a family's next step goes by.
+// The facts from which a family's next step is chosen.
 
 import type { LockstepError } from '../../core/errors/errors.js'
 import type { RequiredChange, Step } from '../../core/errors/step.js'
@@ -28,16 +28,17 @@ export interface RunFacts {
   /** The changes that the command's findings call for. */
   readonly needs?: readonly RequiredChange[]
   /** The remedy of an error that would make any change fail. */
-  readonly urgentRemedy?: Step | null
+  readonly blockerRemedy?: Step | null
   /** The remedy of a finding that no change cures, but that is in no change's way either. */
   readonly otherRemedy?: Step | null
   /** Whether a change has just run to its end, or has paused. */
   readonly change?: 'ended' | 'paused'
-  /** The change that has paused, if `rotate resume` wouldn't finish it. */
+  /** The paused change, if it must be run again because `rotate resume` wouldn't finish it. */
   readonly toRepeat?: RepeatedChange | null
   /** Set if the screen is about something else, so that a rotation isn't worth a step. */
   readonly omitsRotation?: boolean
-  readonly failover?: EndedFailover
+  /** Set if the command was a failover. */
+  readonly failover?: FailoverFacts
 }
 
 /** A change that is finished by running it again. */
@@ -53,14 +54,15 @@ export interface FailbackFlags {
 }
 
 /** How a failover has ended. */
-export interface EndedFailover {
+export interface FailoverFacts {
+  /** Whether its outcome is `done`. */
   readonly isDone: boolean
   /** Whether a Region can't be repaired, because its state has no password to set. */
   readonly lacksPassword: boolean
-  /** The cold Regions that `again` would start, if the family has no other Region left. */
+  /** The cold Regions that `rerunFlags` would start, if the family has no other Region left. */
   readonly startable: readonly RegionName[]
   /** The flags that repeat this failover. */
-  readonly again: Readonly<Record<'lost' | 'start' | 'skip', readonly string[]>>
+  readonly rerunFlags: Readonly<Record<'lost' | 'start' | 'skip', readonly string[]>>
 }
 
 /** A family as a command has read it, together with that command's own facts. */
@@ -75,7 +77,7 @@ export interface StepInputs extends RunFacts {
   readonly status: Status
   /** The Regions in which an HSM refuses a published password. */
   readonly refusing: readonly RegionName[]
-  /** The Regions that may be lost. */
+  /** The Regions that didn't answer, and so may be lost. */
   readonly unreachable: readonly RegionName[]
   /** Whether any Region's condition calls for a repair. */
   readonly isAnyBroken: boolean
@@ -86,15 +88,18 @@ export interface StepInputs extends RunFacts {
   readonly foreignStateError: LockstepError | undefined
 }
 
-/** Adds to a command's facts what the states remember, and which Regions didn't answer. */
+/** Returns a command's facts, together with all that follows from the Regions that it has read. */
 export function stepInputs(
   family: FamilyContext,
   allRegions: RegionsByName,
-  given: Skip,
+  requestedSkip: Skip,
   facts: RunFacts = {},
 ): StepInputs {
   const regions = readableRegions(allRegions)
-  const skip = given.lost.length > 0 ? given : given.withLost(lostRegions(family.settings, regions))
+  const skip =
+    requestedSkip.lost.length > 0
+      ? requestedSkip
+      : requestedSkip.withLost(lostRegions(family.settings, regions))
   const status = computeStatus(family, allRegions, skip, facts.seen)
   const [foreignStateError] = [
     ...family.states.foreignErrors(),

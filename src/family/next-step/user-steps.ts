@@ -40,7 +40,7 @@ export interface TriedListing extends UserListing {
   readonly credential?: Credential
 }
 
-type SomeListings = readonly [UserListing, ...UserListing[]]
+type NonEmptyListings = readonly [UserListing, ...UserListing[]]
 
 const NONE_ACCEPTS: Step = {
   instruction:
@@ -50,7 +50,7 @@ const NONE_ACCEPTS: Step = {
 const KEEP_ADMINS_PASSWORD =
   'Unless this admin has another password there on purpose, set the one that you gave'
 
-/** Returns the steps for a user whom no family has, in the order in which to take them. */
+/** Returns the steps for a user whom no family manages, in the order in which to take them. */
 export function stepsForUser(
   scope: CommandScope,
   user: HsmUserRef,
@@ -65,8 +65,9 @@ export function stepsForUser(
 }
 
 /**
- * Copies a user to where it's missing. A target gets it from its own cluster if it can, because a
- * clone may have another password. The targets that have another source are left to a later step.
+ * Returns the step that copies a user to where it's missing. A target gets it from its own cluster
+ * if it can, because a clone may have another password. The targets that need another source are
+ * left to a later step.
  *
  * The suggested sync can still be stopped by a quorum, a user ID that is taken, a lost Region, or
  * an HSM that isn't ACTIVE.
@@ -80,7 +81,7 @@ function stepForMissing(
   const having = listings.filter((listing) => !lacking.includes(listing))
   const usable = having.filter((listing) => canLogIn(listing, user))
   function sourceFor({ target }: UserListing): UserListing | undefined {
-    const sibling = usable.find((one) => one.target.clusterId === target.clusterId)
+    const sibling = usable.find((listing) => listing.target.clusterId === target.clusterId)
     return sibling ?? usable[0] ?? having[0]
   }
 
@@ -95,7 +96,7 @@ function stepForMissing(
   )
 }
 
-/** Sets a password where the user is locked, or where the typed one was refused. */
+/** Returns the step that sets a password where the user is locked, or the typed one was refused. */
 function stepForPassword(
   scope: CommandScope,
   user: HsmUserRef,
@@ -105,7 +106,8 @@ function stepForPassword(
   const refusing = listings.filter(({ outcome }) => outcome === 'refused')
   if (refusing.length > 0 && !accepting) return NONE_ACCEPTS
   const [first, ...others] = listings.filter(
-    (one) => refusing.includes(one) || (!lacksUser(one.users, user) && !canLogIn(one, user)),
+    (listing) =>
+      refusing.includes(listing) || (!lacksUser(listing.users, user) && !canLogIn(listing, user)),
   )
   if (first === undefined) return null
   const to = [first, ...others] as const
@@ -133,19 +135,21 @@ export function passwordFlagOf({ passwordSource: source }: CommandScope): string
   return source && isSecretName(source) ? `${source.kind}:${source.value}` : undefined
 }
 
-/** Returns the step after a write that failed: the same command, for the targets that are `left`. */
+/** Returns the step after a write that failed: the same command, for the targets that remain. */
 export function stepAfterFailedWrite(
   io: Io,
   user: HsmUserRef,
   { code }: LockstepError,
-  left: readonly TargetId[],
+  remaining: readonly TargetId[],
 ): Step {
   // An application that has another password locks the user again, so the login after a write fails.
   const isInUse = code === 'USER_LOGGED_IN' || code === 'LOGIN_REFUSED'
   const cause = isInUse ? `Stop whatever logs in as ${user.name}` : 'Remove the cause'
-  const command = rerunCommand(io)?.withFlags({ to: left })
+  const command = rerunCommand(io)?.withFlags({ to: remaining })
   if (command) return { instruction: `${cause}, and then finish:`, command }
-  return { instruction: `${cause}, and then run your command again, with --to ${left.join()}.` }
+  return {
+    instruction: `${cause}, and then run your command again, with --to ${remaining.join()}.`,
+  }
 }
 
 /** Returns the step that tries a user's password. It says the cost, since that command asks nothing. */
@@ -160,7 +164,7 @@ export function verifyStep(scope: CommandScope, user: HsmUserRef, purpose: strin
 export function stepForOutdatedAdmin(
   scope: CommandScope,
   admin: HsmUserRef,
-  listings: SomeListings,
+  listings: NonEmptyListings,
 ): Step {
   return (
     stepForOtherAdmin(scope, admin, listings[0].target) ??
@@ -177,8 +181,9 @@ export function stepForRefusedAdmin(scope: CommandScope, admin: HsmUserRef, targ
 }
 
 /**
- * Only the usual admin is repaired by another one. Otherwise two admins who are both refused would
- * each be sent to the other, until they are locked.
+ * Returns a manual step for an admin other than the cluster's default one, and null for that one.
+ * Only the default admin is repaired by another admin. Otherwise, the steps for two admins who are
+ * both refused would each log in as the other, until both are locked.
  */
 function stepForOtherAdmin(scope: CommandScope, admin: HsmUserRef, target: Target): Step | null {
   if (sameUser(admin, adminOf(scope.family, target.clusterId))) return null
@@ -192,7 +197,7 @@ function stepForOtherAdmin(scope: CommandScope, admin: HsmUserRef, target: Targe
 export function setPasswordStep(
   scope: CommandScope,
   user: HsmUserRef,
-  listings: SomeListings,
+  listings: NonEmptyListings,
   purpose: string,
 ): Step {
   const admin = actingAdminFor(scope.family, user, listings)
@@ -221,7 +226,7 @@ function syncStep(
   return { instruction: `${purpose}:`, command: command('users sync', flags) }
 }
 
-/** Returns the dialog with AWS's utility, for a change to one target that lockstep can't make. */
+/** Returns what to type into AWS's utility, for a change to one target that lockstep can't make. */
 function manualStep(
   { utility }: CommandScope,
   action: ManualAction,
@@ -244,7 +249,7 @@ export function userFlagOf({ type, name }: HsmUserRef): string {
 
 /**
  * Returns the name for `--admin` with which a `users` command can change this user on all of these
- * targets. It's undefined if the usual admin can do that, and null if no admin can. Another admin
+ * targets. It's undefined if the default admin can do that, and null if no admin can. Another admin
  * must have no failed login there, which would suggest that its password is outdated too.
  */
 function actingAdminFor(
@@ -260,8 +265,11 @@ function actingAdminFor(
     return undefined
   const admin = listings[0]?.users
     .filter(({ type, mfa }) => normalizeUserType(type) === 'CO' && !mfa)
-    .find((other) =>
-      listings.every((one) => canAct(other, one) && !findUser(one.users, other)?.loginFailureCount),
+    .find((candidate) =>
+      listings.every(
+        (listing) =>
+          canAct(candidate, listing) && !findUser(listing.users, candidate)?.loginFailureCount,
+      ),
     )
   return admin?.name ?? null
 }

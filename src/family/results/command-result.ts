@@ -7,7 +7,7 @@ import type { FamilyOutcome } from '../context/families.js'
 import { LeaseLostError } from '../state/stored-state.js'
 import type { Finding } from './findings.js'
 
-/** Every outcome, from the best to the worst, with its exit code and whether `notify` hears of it. */
+/** Every outcome, from the best to the worst, with its exit code and whether it sends a notification. */
 export const OUTCOMES = {
   /** A job has found that `every` hasn't passed. */
   'not-due': { exitCode: EXIT.done, notifies: false },
@@ -32,6 +32,7 @@ export const OUTCOMES = {
   paused: { exitCode: EXIT.paused, notifies: true },
 } as const
 
+/** How a command has ended for one family, as a key of `OUTCOMES`. */
 export type Outcome = keyof typeof OUTCOMES
 
 /** How a command has ended for one family. Each command adds its own details. It has no password. */
@@ -41,7 +42,7 @@ export interface CommandResult {
   readonly error: LockstepError | null
   /** False only if the command has left the family as it was. */
   readonly changed: boolean
-  /** What is still wrong, and what the outcome doesn't rest on. The worst come first. */
+  /** What is still wrong, and what wasn't verified. The worst come first. */
   readonly findings: readonly Finding[]
   /** The one next step, or null if nothing is left to do. */
   readonly next: Step | null
@@ -51,10 +52,10 @@ export interface CommandResult {
   readonly delivery?: Step | undefined
 }
 
-/** The part of an `CommandResult` that decides the exit code. A `users` command may have no family. */
+/** The part of a `CommandResult` that decides the exit code. A `users` command may have no family. */
 export type ResultSummary = Pick<CommandResult, 'outcome' | 'error' | 'changed'>
 
-/** The ending of a family whose work has thrown an error, so that it has no details. */
+/** The result of a family whose work has thrown an error, so that it has no details. */
 export class FailedResult implements CommandResult {
   readonly outcome = 'failed'
   readonly changed: boolean
@@ -70,7 +71,7 @@ export class FailedResult implements CommandResult {
   }
 }
 
-/** A family that is merely in use needs only patience, so any other complaint matters more. */
+/** The exit codes by severity. "In use" ranks low, because it only calls for waiting. */
 const EXIT_CODES_WORST_LAST: readonly number[] = [
   EXIT.done,
   EXIT.inUse,
@@ -88,31 +89,32 @@ export function toCommandResult<Result>({
   return result instanceof LockstepError ? new FailedResult(family, result) : result
 }
 
-/** Returns the ending of a family that the command has left as it was. */
+/** Returns the result of a family that the command has left as it was. */
 export function unchangedResult(family: string, outcome: Outcome): CommandResult {
   return { family, outcome, error: null, changed: false, findings: [], next: null }
 }
 
+/** Returns the exit code of a result's outcome. If that is `failed`, the error decides. */
 export function exitCodeFor({ outcome, error }: ResultSummary): number {
   return OUTCOMES[outcome].exitCode ?? exitCodeOf(error)
 }
 
 /** Sorts by exit code, and then by outcome. The worst come last, as on a screen. */
-export function byOutcome<One extends ResultSummary>(endings: readonly One[]): One[] {
+export function sortByOutcome<Result extends ResultSummary>(results: readonly Result[]): Result[] {
   const outcomes = Object.keys(OUTCOMES)
-  const rankOf = (one: One) => EXIT_CODES_WORST_LAST.indexOf(exitCodeFor(one))
-  return endings.toSorted(
+  const rankOf = (result: Result) => EXIT_CODES_WORST_LAST.indexOf(exitCodeFor(result))
+  return results.toSorted(
     (a, b) => rankOf(a) - rankOf(b) || outcomes.indexOf(a.outcome) - outcomes.indexOf(b.outcome),
   )
 }
 
 /**
- * Returns how a whole command has ended: like its worst family. But it never says that nothing has
- * changed if one family has.
+ * Returns the result of a whole command, which is that of its worst family. If that result's exit
+ * code would say that nothing has changed, although another family has, the outcome is `partial`.
  */
-export function aggregateResults(endings: readonly ResultSummary[]): ResultSummary {
-  const { outcome = 'done', error = null } = byOutcome(endings).at(-1) ?? {}
-  const worst = { outcome, error, changed: endings.some(({ changed }) => changed) }
+export function aggregateResults(results: readonly ResultSummary[]): ResultSummary {
+  const { outcome = 'done', error = null } = sortByOutcome(results).at(-1) ?? {}
+  const worst = { outcome, error, changed: results.some(({ changed }) => changed) }
   const isMixed = worst.changed && exitCodeFor(worst) === EXIT.nothingChanged
   return isMixed ? { ...worst, outcome: 'partial' } : worst
 }

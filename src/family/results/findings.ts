@@ -5,7 +5,7 @@ import {
   LockstepError,
   Message,
 } from '../../core/errors/errors.js'
-import type { OwnRemedy, Remedy, RequiredChange, Step } from '../../core/errors/step.js'
+import type { ManualRemedy, Remedy, RequiredChange, Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 
 /**
@@ -77,7 +77,7 @@ export class Findings {
 
   constructor(private readonly region: RegionName | null) {}
 
-  /** Adds a finding that keeps the family from being ready. It must have a way out. */
+  /** Adds a finding that keeps the family from being ready. It must have a remedy. */
   add(
     severity: 'error' | 'unknown',
     code: Finding['code'],
@@ -91,13 +91,13 @@ export class Findings {
   }
 
   /** Adds a finding that leaves the family ready. Its remedy never becomes the next step. */
-  note(code: Finding['code'], message: string | Message, remedy: OwnRemedy | null = null): void {
+  note(code: Finding['code'], message: string | Message, remedy: ManualRemedy | null = null): void {
     this.#push('note', code, message, remedy)
   }
 
   /** Adds an error as a finding. By default, its code decides the severity. */
-  addError({ code, text, remedy }: LockstepError, given?: Finding['severity']): void {
-    const severity = given ?? (NOT_READY_CODES.includes(code) ? 'error' : 'unknown')
+  addError({ code, text, remedy }: LockstepError, severityOverride?: Finding['severity']): void {
+    const severity = severityOverride ?? (NOT_READY_CODES.includes(code) ? 'error' : 'unknown')
     if (code === 'LOGIN_REFUSED' && severity !== 'note')
       this.add(severity, code, text, { needs: 'repair' })
     else this.#push(severity, code, text, remedy)
@@ -145,7 +145,9 @@ export function readinessOf(findings: readonly Finding[]): Readiness {
 /** Returns the findings of several results, such as a repair and the check after it, each only once. */
 export function mergeFindings(results: readonly { findings: readonly Finding[] }[]): Finding[] {
   const all = results.flatMap(({ findings }) => findings)
-  return [...new Map(all.map((one) => [`${one.region} ${one.message}`, one])).values()]
+  return [
+    ...new Map(all.map((finding) => [`${finding.region} ${finding.message}`, finding])).values(),
+  ]
 }
 
 /** Tells whether a finding says that keys are missing, differ, or couldn't be compared. */
@@ -158,14 +160,14 @@ export function needsOf(findings: readonly Finding[]): RequiredChange[] {
   return findings.flatMap(({ needs }) => (needs ? { needs } : []))
 }
 
-/** Sorts errors first and notes last. */
-export function worstFirst(findings: readonly Finding[]): Finding[] {
+/** Returns the findings sorted by severity, with errors first and notes last. */
+export function sortBySeverity(findings: readonly Finding[]): Finding[] {
   const order = ['error', 'unknown', 'note']
   return findings.toSorted((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity))
 }
 
-/** Returns the findings that are no notes, and that only a person can cure. */
-export function uncuredByChange(findings: readonly Finding[]): Finding[] {
+/** Returns the findings that only a person can cure, without the notes. */
+export function needingManualFix(findings: readonly Finding[]): Finding[] {
   return findings.filter(({ severity, needs }) => severity !== 'note' && !needs)
 }
 
@@ -179,7 +181,7 @@ export function blocksChanges({ code }: Finding): boolean {
 
 /** Gives the family's next step to the findings that have no remedy of their own, except notes. */
 export function withNextStep(findings: readonly Finding[], step: Step | null): Finding[] {
-  return findings.map((one) =>
-    one.severity === 'note' || one.remedy ? one : { ...one, remedy: step },
+  return findings.map((finding) =>
+    finding.severity === 'note' || finding.remedy ? finding : { ...finding, remedy: step },
   )
 }

@@ -78,7 +78,8 @@ test("the status and a check don't offer to finish a rotation without a Region t
     const { findings } = await world.run((family) => checkFamily(family, { skip }))
     const commands = [next, ...findings.map(({ remedy }) => remedy)].flatMap(commandsIn)
     const first = skip.regions.length > 0 ? 'lockstep rotate resume payments' : FAILOVER
-    expect([commands[0], commands.filter((one) => one.includes('--skip'))]).toEqual([first, []])
+    expect(commands[0]).toBe(first)
+    expect(commands.filter((command) => command.includes('--skip'))).toEqual([])
   }
 })
 

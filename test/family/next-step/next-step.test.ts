@@ -76,7 +76,8 @@ test("a mistyped user gets no command that would empty the applications' secret"
   const world = new World({ settings: { secret: `hsm/payments/${USER}` } })
   world.settings = { ...world.settings, users: [{ type: 'CU', name: 'app_crytpo' }] }
   const { remedy } = await errorOf(world.change('rotate'))
-  expect([stepText(remedy), commandsIn(remedy)]).toEqual([expect.stringContaining('typo'), []])
+  expect(stepText(remedy)).toContain('typo')
+  expect(commandsIn(remedy)).toEqual([])
 })
 
 test('if one user is locked and another was changed by hand, the step asks for the second', async () => {

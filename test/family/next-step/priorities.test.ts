@@ -36,7 +36,7 @@ const PROBLEMS = {
     facts: { unknownPasswordOf: { type: 'CU', name: USER } },
     command: /^lockstep repair payments --current-password prompt$/,
   },
-  'a blocker': { facts: { urgentRemedy: remedy('unblock') }, command: /^unblock$/ },
+  'a blocker': { facts: { blockerRemedy: remedy('unblock') }, command: /^unblock$/ },
   'an outage': { arrange: loseRegion, command: /^lockstep dr failback payments$/ },
   'missing keys': { facts: needing('keys'), command: /^lockstep keys sync payments$/ },
   'a paused rehearsal': {

@@ -49,7 +49,8 @@ test.each<[string, CommandResult[], string, number]>([
     'planned',
     0,
   ],
-])('with several families, %s', (_, endings, outcome, exitCode) => {
-  const whole = aggregateResults(endings)
-  expect([whole.outcome, exitCodeFor(whole)]).toEqual([outcome, exitCode])
+])('with several families, %s', (_, results, outcome, exitCode) => {
+  const whole = aggregateResults(results)
+  expect(whole.outcome).toBe(outcome)
+  expect(exitCodeFor(whole)).toBe(exitCode)
 })
