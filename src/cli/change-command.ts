@@ -142,9 +142,7 @@ export abstract class ChangeCommand extends FamilyCommand {
     if (!isCanceled) this.outbox.send(failureNotice(error))
   }
 
-  /**
-   * Shows the plans, asks once for all of them, and tells the progress and the record the answer.
-   */
+  /** Shows the plans, asks once for all of them, and records the answer. */
   async #confirmPlans(
     plans: readonly PlanSummary[],
     starts: readonly StartPlan[],

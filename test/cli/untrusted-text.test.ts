@@ -36,7 +36,7 @@ afterAll(runUtilitiesInProcess())
 const fleet = await simulate(fleetFixture('drill.yaml'))
 const client = new SecretsManagerClient(accessTo(fleet, US))
 const file = join(fleet.dir, 'lockstep.yaml')
-const notified = join(fleet.dir, 'notified')
+const notificationsFile = join(fleet.dir, 'notified')
 
 const SETTINGS = `version: 1
 families:
@@ -53,7 +53,7 @@ families:
 
 beforeEach(async () => {
   await writeFile(file, SETTINGS, { mode: 0o600 })
-  await writeFile(notified, '')
+  await writeFile(notificationsFile, '')
   Object.assign(process.env, fleet.env, { LOCKSTEP_FILE: file })
 })
 afterEach(fleet.snapshot())
@@ -75,7 +75,7 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
       by: hostile,
       reason: hostile,
     })
-    await put(STATE, JSON.stringify(state))
+    await putSecret(STATE, JSON.stringify(state))
     const events = join(fleet.dir, 'events.jsonl')
     for (const command of [
       'history',
@@ -91,7 +91,7 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
       'repair -y --json',
     ])
       expectHarmless(await outputOf(command))
-    expectHarmless(await readFile(notified, 'utf8'))
+    expectHarmless(await readFile(notificationsFile, 'utf8'))
     const record = join(fleet.dir, 'drill.html')
     state.outages = [
       {
@@ -102,7 +102,7 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
         ended: null,
       },
     ]
-    await put(STATE, JSON.stringify(state))
+    await putSecret(STATE, JSON.stringify(state))
     for (const command of ['status', 'status --json', 'check', 'check --format html'])
       expectHarmless(await outputOf(command))
     await run('dr:failback -y --take-over --out', record)
@@ -112,10 +112,10 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
 
   test("in a secret's key", async () => {
     const secret = { username: 'app_crypto', password: PASSWORD, [hostile]: `x=${PASSWORD}` }
-    await put(SECRET, JSON.stringify(secret))
+    await putSecret(SECRET, JSON.stringify(secret))
     expectHarmless(await outputOf('rotate:start -y'))
     expectHarmless(await outputOf('rotate:start -y --json'))
-    expectHarmless(await readFile(notified, 'utf8'))
+    expectHarmless(await readFile(notificationsFile, 'utf8'))
   })
 
   test('in a path', async () => {
@@ -146,7 +146,7 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
 
 test("a secret that is built to be slow doesn't keep check from reporting", async () => {
   const many = `${'"apwd":0,'.repeat(2000)}${'"buser":0,'.repeat(1800)}"a":0`
-  await put(
+  await putSecret(
     SECRET,
     `{"username":"app_crypto","password":"${PASSWORD}","${'x'.repeat(28_000)}":{${many}}}`,
   )
@@ -206,7 +206,7 @@ describe('masking', () => {
   })
 })
 
-async function put(SecretId: string, SecretString: string): Promise<void> {
+async function putSecret(SecretId: string, SecretString: string): Promise<void> {
   await client.send(
     new PutSecretValueCommand({ SecretId, SecretString, ClientRequestToken: randomUUID() }),
   )
@@ -217,6 +217,7 @@ async function outputOf(line: string, ...more: string[]): Promise<string> {
   return stdout + stderr
 }
 
+/** Checks that the hostile text is in the output, but escaped, and without the password. */
 function expectHarmless(output: string): void {
   // Otherwise the test would also pass if the text had never reached this output.
   expect(output).toContain('evil')

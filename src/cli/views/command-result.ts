@@ -52,10 +52,10 @@ export function renderResults<Result extends CommandResult>(
   const [onlyResult] = results.length === 1 ? results : []
   if (onlyResult instanceof FailedResult) return renderError(onlyResult.error)
 
-  const viewResults = results.filter(
+  const nonFailures = results.filter(
     (result): result is Result => !(result instanceof FailedResult),
   )
-  const [first, ...others] = viewResults
+  const [first, ...others] = nonFailures
   const { tone, text }: Verdict = first
     ? view.verdict([first, ...others], results.length)
     : { tone: 'failed', text: 'The command failed for every family' }
@@ -63,7 +63,7 @@ export function renderResults<Result extends CommandResult>(
     result.family,
     ...(result instanceof FailedResult ? [paint('failed', 'failed')] : view.cells(result)),
   ])
-  const hasNews = viewResults.some(({ outcome }) => outcome !== 'up-to-date')
+  const hasNews = nonFailures.some(({ outcome }) => outcome !== 'up-to-date')
   const unplanned = results.filter(({ outcome }) => outcome !== 'planned')
   return paragraphs(
     new Headline(tone, text),
@@ -73,7 +73,7 @@ export function renderResults<Result extends CommandResult>(
       result instanceof FailedResult ? [errorProblem(result.error)] : view.problems(result),
     ),
     renderSteps(
-      ...viewResults.flatMap((result) => [result.delivery, ...(view.firstSteps?.(result) ?? [])]),
+      ...nonFailures.flatMap((result) => [result.delivery, ...(view.firstSteps?.(result) ?? [])]),
       mostUrgentStep(sortByOutcome(unplanned)),
     ),
   )

@@ -114,7 +114,7 @@ describe('screens', () => {
   test("the status doesn't count an HSM as verified that has joined since", async () => {
     const world = await rotatedWorld()
     world.hsms.add(B)
-    expectScreen('status-joined.txt', screenOf(await world.run(readStatus)))
+    expectScreen('status-joined.txt', screenOfStatus(await world.run(readStatus)))
   })
 
   test('the status shows a Region that is behind, and the history', async () => {
@@ -122,7 +122,7 @@ describe('screens', () => {
     await world.change('rotate')
     await world.change('rotate', { skip: skipping(EU), reason: 'CHG-1234' })
     const status = await world.run(readStatus)
-    expectScreen('status.txt', screenOf(status))
+    expectScreen('status.txt', screenOfStatus(status))
   })
 
   test('a running stage is a task with its commands under it, and the later stages follow', async () => {
@@ -156,7 +156,7 @@ describe('text', () => {
     const world = new World()
     const { status } = await world.change('rotate')
     const reason = '\x1b[2J\n<script>\u202e'
-    const forged = { ...status, history: status.history.map((each) => ({ ...each, reason })) }
+    const forged = { ...status, history: status.history.map((entry) => ({ ...entry, reason })) }
     expect(textOf(renderHistory({ ...forged, leftOut: [] }))).toContain(
       '\\x1b[2J\\n<script>\\u202e',
     )
@@ -276,6 +276,6 @@ function onTerminal(blocks: readonly Block[], columns: number): string {
   return formatForStream({ isTTY: true, columns }, blocks, NO_GLOBAL_FLAGS)
 }
 
-function screenOf(status: StatusWithStep): string {
+function screenOfStatus(status: StatusWithStep): string {
   return textOf(renderStatus([status]))
 }

@@ -21,7 +21,8 @@ describe('files', () => {
     const path = await newFile('old')
     await chmod(path, 0o660)
     await writeFileAtomically(path, 'new')
-    expect([await readText(path), (await stat(path)).mode & 0o777]).toEqual(['new', 0o660])
+    expect(await readText(path)).toBe('new')
+    expect((await stat(path)).mode & 0o777).toBe(0o660)
   })
 
   test("a write doesn't follow a link", async () => {
@@ -31,10 +32,11 @@ describe('files', () => {
     expect(await readText(path)).toBe('old')
   })
 
-  test('an exclusive write leaves an existing file, and no draft', async () => {
+  test('an exclusive write leaves an existing file, and no temporary one', async () => {
     const path = await newFile('old')
     const error = await errorOf(writeFileAtomically(path, 'new', { exclusive: true }))
-    expect([errnoOf(error), await readText(path)]).toEqual(['EEXIST', 'old'])
+    expect(errnoOf(error)).toBe('EEXIST')
+    expect(await readText(path)).toBe('old')
     expect(await readdir(join(path, '..'))).toEqual(['file'])
   })
 

@@ -6,7 +6,7 @@ import { isProcessGone, readProcessIdentity } from '../../../src/core/os/process
 import { projectPath } from '../../harness/project.js'
 
 const [SCOPE = '', PID, START_TIME] = readProcessIdentity()?.split(' ') ?? []
-/** Linux has no PID above 2 to the power of 22. */
+/** A PID that no process can have, since Linux has none above 2 to the power of 22. */
 const UNUSED_PID = 5_000_000
 
 test('a process is gone once it is killed, even as a zombie, but not while it is suspended', async () => {
@@ -24,13 +24,17 @@ test('a process is gone once it is killed, even as a zombie, but not while it is
   ])
   const identity = String(await once(child.stdout, 'data'))
   child.kill('SIGSTOP')
-  const suspended = isProcessGone(identity)
+  const goneWhileSuspended = isProcessGone(identity)
   child.kill('SIGKILL')
   // Node can't reap the child while this loop runs.
   while (!readFileSync(`/proc/${child.pid}/status`, 'utf8').includes('zombie'));
-  const zombie = isProcessGone(identity)
+  const goneAsZombie = isProcessGone(identity)
   await once(child, 'close')
-  expect([suspended, zombie, isProcessGone(identity)]).toEqual([false, true, true])
+  expect({ goneWhileSuspended, goneAsZombie, goneOnceReaped: isProcessGone(identity) }).toEqual({
+    goneWhileSuspended: false,
+    goneAsZombie: true,
+    goneOnceReaped: true,
+  })
 })
 
 test('a process is gone if another one has its PID now', () => {

@@ -27,7 +27,8 @@ describe('shell', () => {
     ['a pipeline', 'false | cat; echo went on'],
   ])('a command stops at a failure in %s that is not its last', async (_, command) => {
     const { error, output } = await runShell(command, {})
-    expect([error, String(output)]).toEqual(['exited with code 1', ''])
+    expect(error).toBe('exited with code 1')
+    expect(String(output)).toBe('')
   })
 
   test('a command and its programs survive a closed terminal', async () => {
