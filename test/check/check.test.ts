@@ -33,7 +33,7 @@ import { failOverOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
 
 const DAY_MS = 86_400_000
-const OTHER = new Secret('another-password')
+const OTHER_PASSWORD = new Secret('another-password')
 const SOURCE = { region: US, hsms: 1 }
 const STANDBY = { region: EU, hsms: 1 }
 const COLD_CLUSTER: Layout = { clusters: [SOURCE, { region: EU, hsms: 0 }] }
@@ -58,10 +58,10 @@ describe('logins', () => {
   test.each([
     ['known', /refused the password of \w+\n {2}\| HSM Error: RET_USER_LOGIN_FAILURE$/],
     ['nonsense', /^the login of \w+ failed on .*\n {2}\| Twas brillig/],
-  ] as const)('with %s words, a failed login is quoted, and counts all the same', async (errorTexts, said) => {
+  ] as const)('with %s error texts, a failed login is quoted, and counts all the same', async (errorTexts, expectedText) => {
     const world = await rotatedWorld({ switches: { errorTexts } })
-    world.hsms.setPassword(USER, OTHER, EU)
-    expect((await check(world)).findings[0]?.message.toJSON()).toMatch(said)
+    world.hsms.setPassword(USER, OTHER_PASSWORD, EU)
+    expect((await check(world)).findings[0]?.message.toJSON()).toMatch(expectedText)
     expect((await check(world)).findings[0]?.message.headline).toMatch(/^an earlier login/)
     expect(failedLogins(world)).toBe(1)
   })
@@ -69,7 +69,7 @@ describe('logins', () => {
   test('a refused password is tried again only with --retry, and a success clears the refusal', async () => {
     const world = new World()
     await world.change('repair')
-    world.hsms.setPassword(USER, OTHER, EU)
+    world.hsms.setPassword(USER, OTHER_PASSWORD, EU)
     await check(world)
     expect(works(await check(world))).toEqual([true, false, true])
     expect(failedLogins(world)).toBe(1)
@@ -87,7 +87,7 @@ describe('logins', () => {
     expect(works(await check(world))).toEqual([false, true, true])
   })
 
-  test('a check makes no login where a lease runs', async () => {
+  test('a check makes no login where another run has the lease', async () => {
     const world = await rotatedWorld()
     world.calls.at({ name: 'login' }, 'kill-before')
     await world.startChange('rotate', { skip: skipping(AP) }).stopped()
@@ -130,7 +130,8 @@ describe('logins', () => {
     const world = await rotatedWorld()
     const skip = skipping(...world.hsms.in(EU).map(({ hsmId }) => hsmId))
     const { state, next } = await check(world, { skip })
-    expect([state, commandsIn(next)]).toEqual(['unknown', ['lockstep check payments']])
+    expect(state).toBe('unknown')
+    expect(commandsIn(next)).toEqual(['lockstep check payments'])
   })
 
   test('a lock is reported with every HSM that has it', async () => {
@@ -165,7 +166,7 @@ describe('logins', () => {
 
   test("an outdated admin's password is an error with --admin-login, and stays one", async () => {
     const world = await rotatedWorld()
-    world.hsms.setPassword(ADMIN, OTHER, EU)
+    world.hsms.setPassword(ADMIN, OTHER_PASSWORD, EU)
     expect(summary(await check(world, { adminLogin: true }))).toEqual([
       'not-ready',
       `error ADMIN_REFUSED ${EU}`,
@@ -220,7 +221,7 @@ describe('readiness', () => {
       'has a secret that CloudFormation overwrote',
       'SECRET_CHANGED',
       false,
-      (world) => world.overwriteSecret(EU, OTHER),
+      (world) => world.overwriteSecret(EU, OTHER_PASSWORD),
     ],
   ])("a Region that %s isn't ready, and the others are", async (_, code, isWorking, harm) => {
     const world = await rotatedWorld()
@@ -263,7 +264,7 @@ describe('readiness', () => {
       `error SECRET_UNUSABLE ${US}`,
       `error SECRET_UNUSABLE ${EU}`,
     ])
-    expect(result.regions.map(({ works }) => works)).toEqual([true, true])
+    expect(result.regions.map(({ works: worksByRegion }) => worksByRegion)).toEqual([true, true])
   })
 
   test('a replica outside the family is a note', async () => {
@@ -334,7 +335,8 @@ describe('readiness', () => {
     world.calls.failAfterChange(US)
     await world.change('rotate')
     const result = await check(world)
-    expect([result.regions[0]?.condition, ...works(result)]).toEqual(['stopped', false, true, true])
+    expect(result.regions[0]?.condition).toBe('stopped')
+    expect(works(result)).toEqual([false, true, true])
     expect(result.notChecked[0]).toContain("applications' copy")
   })
 
@@ -411,7 +413,8 @@ describe('readiness', () => {
     const { state, notChecked } = await check(await rotatedWorld({ utility: 'cmu' }), {
       keys: true,
     })
-    expect([state, notChecked[0]]).toEqual(['unknown', 'keys'])
+    expect(state).toBe('unknown')
+    expect(notChecked[0]).toBe('keys')
   })
 })
 
@@ -421,13 +424,13 @@ describe('keys', () => {
   test.each([
     ['an attribute of use', { sign: false }, 'sign=false'],
     ['its label', { label: 'old' }, 'renamed'],
-  ])("a family isn't ready if a clone's key differs in %s", async (_, changes, said) => {
+  ])("a family isn't ready if a clone's key differs in %s", async (_, changes, expectedText) => {
     const world = await rotatedWorld(WITH_KEY)
     world.hsms.setAttributes({ sign: true })
     world.hsms.setAttributes(changes, EU)
     const result = await check(world)
     expect(summary(result)).toEqual(['not-ready', `error KEYS_DIFFER ${EU}`])
-    expect(String(result.findings[0]?.message)).toContain(said)
+    expect(String(result.findings[0]?.message)).toContain(expectedText)
     expect(stepText(result.next)).not.toContain('keys sync')
     expect(summary(await check(world, { keys: false }))).toEqual(['ready'])
   })
@@ -472,17 +475,18 @@ describe('keys', () => {
     }
     await world.change('rotate')
     const result = await check(world)
-    expect([result.state, ...alarmsOf(result)]).toEqual(['ready', 0, undefined])
+    expect(result.state).toBe('ready')
+    expect(alarmsOf(result)).toEqual({ NeedsAttention: 0, KeysDiffer: undefined })
   })
 
   test("a new key has its own metric, and doesn't hide later trouble", async () => {
     const world = await rotatedWorld()
-    expect(alarmsOf(await check(world))).toEqual([0, 0])
+    expect(alarmsOf(await check(world))).toEqual({ NeedsAttention: 0, KeysDiffer: 0 })
     world.hsms.makeKey(EU, 'new')
-    expect(alarmsOf(await check(world))).toEqual([0, 1])
+    expect(alarmsOf(await check(world))).toEqual({ NeedsAttention: 0, KeysDiffer: 1 })
     deleteSecret(world, ADMIN_SECRET)
     const result = await check(world)
-    expect(alarmsOf(result)).toEqual([1, 1])
+    expect(alarmsOf(result)).toEqual({ NeedsAttention: 1, KeysDiffer: 1 })
     expect(reasonOf(result)).toContain(ADMIN_SECRET)
   })
 
@@ -492,13 +496,14 @@ describe('keys', () => {
       throw new HsmFailure('busy', [], { region: EU, clusterId: B, hsmIds: [] })
     })
     const result = await check(world)
-    expect([result.state, ...alarmsOf(result)]).toEqual(['unknown', 0, 1])
+    expect(result.state).toBe('unknown')
+    expect(alarmsOf(result)).toEqual({ NeedsAttention: 0, KeysDiffer: 1 })
   })
 
   test('a Region whose alternating user sees no key needs attention', async () => {
     const world = await rotatedWorld({ ...WITH_KEY, alternate: true })
     world.hsms.shareKeys([], EU)
-    expect(alarmsOf(await check(world))).toEqual([1, 1])
+    expect(alarmsOf(await check(world))).toEqual({ NeedsAttention: 1, KeysDiffer: 1 })
   })
 
   test('a check stops listing when a rotation begins, and both end without an alarm', async () => {
@@ -511,16 +516,17 @@ describe('keys', () => {
     await world.time.pass(5_000)
     expect((await world.change('rotate')).outcome).toBe('done')
     const result = await checking.result()
-    expect([result.state, ...alarmsOf(result)]).toEqual(['unknown', 0, undefined])
+    expect(result.state).toBe('unknown')
+    expect(alarmsOf(result)).toEqual({ NeedsAttention: 0, KeysDiffer: undefined })
     expect(world.calls.matching({ name: 'listKeys', region: US })).toHaveLength(1)
     expect(failedLogins(world)).toBe(0)
   })
 
   /** Returns the metrics `NeedsAttention` and `KeysDiffer`. */
-  function alarmsOf(result: FamilyCheck): unknown[] {
+  function alarmsOf(result: FamilyCheck): Record<string, unknown> {
     const [line = ''] = renderEmf({ checkedAt: isoTime(0), families: [result] }).split('\n')
     const { NeedsAttention, KeysDiffer } = JSON.parse(line)
-    return [NeedsAttention, KeysDiffer]
+    return { NeedsAttention, KeysDiffer }
   }
 })
 
@@ -552,11 +558,12 @@ describe('the inactive alternating user', () => {
   ])('its refusal costs one login, and leads to a rotation (keys: %s)', async (keys) => {
     const world = await rotatedWorld(LAYOUT)
     await world.change('rotate')
-    world.hsms.setPassword(INACTIVE, OTHER, EU)
+    world.hsms.setPassword(INACTIVE, OTHER_PASSWORD, EU)
     await check(world, { keys })
     const result = await check(world, { keys })
     expect(summary(result)).toEqual(['not-ready', `error LOGIN_REFUSED ${EU}`])
-    expect([works(result), failedLogins(world)]).toEqual([[true, true, true], 1])
+    expect(works(result)).toEqual([true, true, true])
+    expect(failedLogins(world)).toBe(1)
     expect(commandsIn(result.next)).toEqual(['lockstep rotate start payments'])
     await world.change('rotate')
     expect(summary(await check(world))).toEqual(['ready'])
@@ -565,8 +572,8 @@ describe('the inactive alternating user', () => {
   test("a repair comes first if the applications' user is refused too", async () => {
     const world = await rotatedWorld(LAYOUT)
     await world.change('rotate')
-    world.hsms.setPassword(INACTIVE, OTHER, EU)
-    world.hsms.setPassword(USER, OTHER, AP)
+    world.hsms.setPassword(INACTIVE, OTHER_PASSWORD, EU)
+    world.hsms.setPassword(USER, OTHER_PASSWORD, AP)
     expect(commandsIn((await check(world)).next)[0]).toBe('lockstep repair payments')
   })
 
@@ -632,7 +639,7 @@ describe('several families', () => {
 
   test('families that share a refused admin cost one failed login, even with --retry', async () => {
     const world = await rotatedWorld({ clusters: [SOURCE] })
-    world.hsms.setPassword(ADMIN, OTHER)
+    world.hsms.setPassword(ADMIN, OTHER_PASSWORD)
     await world.run(async (family) => {
       const families = await Families.open(['a', 'b', 'c'], async () => family)
       return checkFamilies(families, { adminLogin: true, retry: true })
@@ -678,7 +685,7 @@ describe('what needs attention', () => {
     expect((await rotation.result()).error?.code).toBe('PAUSE_REQUESTED')
     const whilePaused = await check(world)
     for (const { state, needsAttention } of [whileBaking, whilePaused])
-      expect([state, needsAttention]).toEqual(['not-ready', false])
+      expect({ state, needsAttention }).toEqual({ state: 'not-ready', needsAttention: false })
   })
 
   test('a killed run does once its lease has ended, and its stopped Region shows at once', async () => {
@@ -686,12 +693,8 @@ describe('what needs attention', () => {
     world.calls.at({ name: 'setPassword' }, 'kill-before')
     await world.startChange('rotate').stopped()
     const { needsAttention, regions } = await check(world)
-    expect([needsAttention, ...regions.map(({ stopped }) => stopped)]).toEqual([
-      false,
-      true,
-      false,
-      false,
-    ])
+    expect(needsAttention).toBe(false)
+    expect(regions.map(({ stopped }) => stopped)).toEqual([true, false, false])
     await world.time.pass(3_600_000)
     expect((await check(world)).needsAttention).toBe(true)
   })
@@ -699,7 +702,7 @@ describe('what needs attention', () => {
   test('a Region that refuses its password does, also during a planned pause', async () => {
     const world = await rotatedWorld()
     await world.change('rotate', { pauseBefore: EU })
-    world.hsms.setPassword(USER, OTHER, EU)
+    world.hsms.setPassword(USER, OTHER_PASSWORD, EU)
     expect((await check(world)).needsAttention).toBe(true)
   })
 })
@@ -708,7 +711,10 @@ function check(world: World, options?: RegionCheckOptions): Promise<FamilyCheck>
   return world.run((family) => checkFamily(family, options))
 }
 
-/** Returns the family's state, and then each finding as `severity CODE region`. Most test clusters have one HSM, so that note is left out. */
+/**
+ * Returns the family's state, and then each finding as `severity CODE region`. Most test clusters
+ * have one HSM, so that note is left out.
+ */
 function summary({ state, findings }: FamilyCheck): string[] {
   return [
     state,

@@ -110,10 +110,12 @@ test.each([
   ['expired on 2044-01-01', clusterCertificate('payments'), '2045'],
   ['expires on 2044-01-01', `${EXPIRED}\n${clusterCertificate('payments')}`, '2030'],
   ['has no PEM certificate', 'text', '2030'],
-])('doctor sees that a CA file %s', async (seen, text, year) => {
+])('doctor sees that a CA file %s', async (expectedText, text, year) => {
   await useCaFile(text)
   const { checks } = await diagnose({}, { ...systemClock, now: () => Date.parse(year) })
-  expect(checks.find(({ topic }) => topic === 'certificate')?.message.headline).toContain(seen)
+  expect(checks.find(({ topic }) => topic === 'certificate')?.message.headline).toContain(
+    expectedText,
+  )
 })
 
 test("a CA file without the cluster's issuer is a problem only if the utility can't connect", async () => {
@@ -126,10 +128,10 @@ test("a CA file without the cluster's issuer is a problem only if the utility ca
 })
 
 test("an expired certificate of this host isn't blamed on the cluster's CA", async () => {
-  const own = join(fleet.dir, 'client.crt')
-  await writeFile(own, EXPIRED)
-  const files = { caFile: DEFAULT_CA_FILE, files: { certificate: own } }
-  expect(findCertificateFault(files, undefined, Date.now())?.message).toContain(own)
+  const clientCertificate = join(fleet.dir, 'client.crt')
+  await writeFile(clientCertificate, EXPIRED)
+  const files = { caFile: DEFAULT_CA_FILE, files: { certificate: clientCertificate } }
+  expect(findCertificateFault(files, undefined, Date.now())?.message).toContain(clientCertificate)
 })
 
 test('without lockstep.yaml, one utility is enough', async () => {

@@ -25,7 +25,7 @@ beforeEach(() => {
 afterEach(() => nock.cleanAll())
 afterAll(() => nock.restore())
 
-function named(...refs: string[]): NamedClusters {
+function namedClusters(...refs: string[]): NamedClusters {
   return { aws, io, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
 }
 
@@ -39,29 +39,29 @@ describe('init', () => {
   })
 
   test('a new file has the source, its clones and a state in Secrets Manager', async () => {
-    await addFamily(named(), { name: 'payments', users: ['app_crypto'], file })
+    await addFamily(namedClusters(), { name: 'payments', users: ['app_crypto'], file })
     expectScreen('init.yaml', await readFile(file, 'utf8'))
   })
 
   test('an existing file keeps its text, and its defaults apply to the new family', async () => {
     await writeFile(file, FAMILIES + DEFAULTS)
-    await addFamily(named(), { name: 'added', users: ['app'], file })
+    await addFamily(namedClusters(), { name: 'added', users: ['app'], file })
     const text = await readFile(file, 'utf8')
     expect(text.replace(/ {4}added:\n( .*\n)+/, '')).toBe(FAMILIES + DEFAULTS)
     expect((await readSettingsFile(file)).family('added').state.value).toBe('lockstep/added')
   })
 
   test("a second family follows the first one's last comment", async () => {
-    await addFamily(named(), { name: 'first', users: ['a'], file })
+    await addFamily(namedClusters(), { name: 'first', users: ['a'], file })
     const first = await readFile(file, 'utf8')
-    await addFamily(named(), { name: 'second', users: ['b'], file })
+    await addFamily(namedClusters(), { name: 'second', users: ['b'], file })
     expect(await readFile(file, 'utf8')).toContain(`${first}  second:`)
   })
 
   test("flags replace the file's defaults", async () => {
     await writeFile(file, FAMILIES + DEFAULTS)
     const flags = { state: 'file:/state', secret: 'hsm/{family}', alternate: true }
-    await addFamily(named(), { name: 'added', users: ['a', 'b'], file, ...flags })
+    await addFamily(namedClusters(), { name: 'added', users: ['a', 'b'], file, ...flags })
     expect((await readSettingsFile(file)).family('added')).toMatchObject({
       state: { kind: 'file', value: '/state' },
       secret: 'hsm/added',
@@ -75,8 +75,11 @@ describe('init', () => {
         (name) => `[profile ${name}]\naws_access_key_id = A\naws_secret_access_key = B`,
       ),
     )
-    await addFamily({ ...named(), profiles: ['two', 'one'] }, { name: 'same', users: ['a'], file })
-    await addFamily(named(`one:${A}`, B), { name: 'mixed', users: ['b'], file })
+    await addFamily(
+      { ...namedClusters(), profiles: ['two', 'one'] },
+      { name: 'same', users: ['a'], file },
+    )
+    await addFamily(namedClusters(`one:${A}`, B), { name: 'mixed', users: ['b'], file })
     const settings = await readSettingsFile(file)
     const profiles = settings.names.map((name) =>
       settings.family(name).members.map(({ profile }) => profile),
@@ -91,7 +94,7 @@ describe('init', () => {
     async function initWith(keys: string) {
       const family = `{profile: prod, source: ${A}, users: [old], ${keys}}`
       await writeFile(file, `version: 1\nfamilies: {old: ${family}}${DEFAULTS}`)
-      return addFamily({ ...named(), profiles: ['dr'] }, { name: 'old', users: [], file })
+      return addFamily({ ...namedClusters(), profiles: ['dr'] }, { name: 'old', users: [], file })
     }
     expect(await initWith(`destinations: [${B}]`)).toBeNull()
     for (const keys of [
@@ -112,7 +115,7 @@ describe('init', () => {
   ])('%s leaves the file unchanged', async (_, flags, code) => {
     await writeFile(file, FAMILIES + DEFAULTS)
     const family = { name: 'new', users: ['app'], file, ...flags }
-    expect((await errorOf(addFamily(named(), family))).code).toBe(code)
+    expect((await errorOf(addFamily(namedClusters(), family))).code).toBe(code)
     expect(await readFile(file, 'utf8')).toBe(FAMILIES + DEFAULTS)
   })
 })

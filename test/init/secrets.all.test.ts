@@ -13,8 +13,8 @@ import { accessTo, fleetFixture, type RunningFleet, simulate } from '../harness/
 import { EU, US } from '../world/layout.js'
 
 const INIT = 'init payments --user app_crypto --secret hsm/payments'
-const BOTH = { 'lockstep/payments': null, 'hsm/payments': null }
-const ADMIN = 'TEST-officer-1'
+const EMPTY_SECRETS = { 'lockstep/payments': null, 'hsm/payments': null }
+const ADMIN_PASSWORD = 'TEST-officer-1'
 
 let fleet: RunningFleet
 const home = process.cwd()
@@ -36,7 +36,7 @@ describe('missing secrets', () => {
     const question = onQuestion(async () => true)
     const { stdout, stderr } = await run(INIT)
     expectScreen('init.txt', stdout.replace('\n\n', `\n\n${stderr}`).trimEnd())
-    expect(await secretsByRegion()).toEqual([BOTH, BOTH])
+    expect(await secretsByRegion()).toEqual([EMPTY_SECRETS, EMPTY_SECRETS])
     expect(await run(INIT)).toMatchObject({ exitCode: 0 })
     expect(question).toHaveBeenCalledTimes(1)
   })
@@ -48,15 +48,17 @@ describe('missing secrets', () => {
   ])('after %s, init has created none, and its next step does', async (_, answer) => {
     if (answer) onQuestion(answer).mockResolvedValue(true)
     const { exitCode, stdout } = await run(INIT)
-    expect([exitCode, await secretsByRegion()]).toEqual([6, [{}, {}]])
+    expect(exitCode).toBe(6)
+    expect(await secretsByRegion()).toEqual([{}, {}])
     await run(`${lastCommand(stdout)}${answer ? '' : ' --yes'}`)
-    expect(await secretsByRegion()).toEqual([BOTH, BOTH])
+    expect(await secretsByRegion()).toEqual([EMPTY_SECRETS, EMPTY_SECRETS])
   })
 
   test("a Region that denies CreateSecret doesn't stop the other", async () => {
     await fleet.fault('action-denied', '--action', 'CreateSecret', '--region', US)
     const { exitCode, stdout } = await run(`${INIT} --yes`)
-    expect([exitCode, await secretsByRegion()]).toEqual([6, [{}, BOTH]])
+    expect(exitCode).toBe(6)
+    expect(await secretsByRegion()).toEqual([{}, EMPTY_SECRETS])
     expect(stdout).toContain('AccessDeniedException')
     expect((await run('init payments --yes')).exitCode).toBe(3)
   })
@@ -65,7 +67,8 @@ describe('missing secrets', () => {
     await clientIn(EU).createSecret({ Name: 'hsm/payments' })
     await clientIn(EU).deleteSecret({ SecretId: 'hsm/payments' })
     const { exitCode, stdout } = await run(`${INIT} --yes`)
-    expect([exitCode, await secretsByRegion()]).toEqual([6, [BOTH, { 'lockstep/payments': null }]])
+    expect(exitCode).toBe(6)
+    expect(await secretsByRegion()).toEqual([EMPTY_SECRETS, { 'lockstep/payments': null }])
     expect(stdout).toMatch(/restore-secret --region eu-west-1 --secret-id hsm\/payments\n$/)
   })
 
@@ -75,7 +78,10 @@ describe('missing secrets', () => {
       return true
     })
     expect((await run(INIT)).exitCode).toBe(0)
-    expect(await secretsByRegion()).toEqual([BOTH, { ...BOTH, 'hsm/payments': 'theirs' }])
+    expect(await secretsByRegion()).toEqual([
+      EMPTY_SECRETS,
+      { ...EMPTY_SECRETS, 'hsm/payments': 'theirs' },
+    ])
   })
 
   test.each([
@@ -92,7 +98,7 @@ describe('missing secrets', () => {
     )
     await run('init payments --yes')
     for (const region of [US, EU]) {
-      await clientIn(region).putSecretValue({ SecretId: 'admin', SecretString: ADMIN })
+      await clientIn(region).putSecretValue({ SecretId: 'admin', SecretString: ADMIN_PASSWORD })
       await clientIn(region).deleteSecret({ SecretId, ForceDeleteWithoutRecovery: true })
     }
     const { stdout } = await run(`${command} --json --file lockstep.yaml`)
@@ -107,7 +113,8 @@ test.each([
   await run(`${INIT} --yes`)
   await setAdminPassword(`prompt\n    cold: [${cold}]`)
   const { exitCode } = await run('init payments --yes')
-  expect([exitCode, await secretsIn('eu-north-1')]).toEqual([3, {}])
+  expect(exitCode).toBe(3)
+  expect(await secretsIn('eu-north-1')).toEqual({})
 })
 
 test('init creates the secrets of a Region that has a backup', async () => {
@@ -115,7 +122,7 @@ test('init creates the secrets of a Region that has a backup', async () => {
   await setAdminPassword('prompt\n    cold: [eu-north-1]')
   await fleet.fault('backed-up', '--cluster', 'cluster-aaaaaaaaaaa', '--copy-to', 'eu-north-1')
   await run('init payments --yes')
-  expect(await secretsIn('eu-north-1')).toEqual(BOTH)
+  expect(await secretsIn('eu-north-1')).toEqual(EMPTY_SECRETS)
 })
 
 test.each([
@@ -124,7 +131,8 @@ test.each([
   ['app_crypto,absent --alternate', true],
 ])('init with --user %s writes the family: %s', async (users, isWritten) => {
   const { exitCode } = await run(`init payments --yes --user ${users}`)
-  expect([exitCode, existsSync('lockstep.yaml')]).toEqual([isWritten ? 0 : 3, isWritten])
+  expect(exitCode).toEqual(isWritten ? 0 : 3)
+  expect(existsSync('lockstep.yaml')).toEqual(isWritten)
 })
 
 test("init accepts any user if it can't reach the HSMs", async () => {
@@ -135,7 +143,9 @@ test("init accepts any user if it can't reach the HSMs", async () => {
 test('after an incomplete search, init writes nothing until the clusters are named', async () => {
   await fleet.fault('region-denied', '--region', EU)
   const { exitCode, stderr } = await run(`${INIT} --yes`)
-  expect([exitCode, existsSync('lockstep.yaml'), await secretsIn(US)]).toEqual([3, false, {}])
+  expect(exitCode).toBe(3)
+  expect(existsSync('lockstep.yaml')).toBe(false)
+  expect(await secretsIn(US)).toEqual({})
   expect((await run(`${lastCommand(stderr)} --yes`)).exitCode).toBe(0)
   expect((await run(`init other --user app_batch --yes --region ${US}`)).exitCode).toBe(0)
 })
@@ -156,27 +166,29 @@ describe("the admin's empty secret", () => {
 
   test('it gets the typed password that the source accepts, and a filled one stays', async () => {
     await clientIn(EU).createSecret({ Name: 'admin', SecretString: 'theirs' })
-    typeInTurn('TEST-typo-1', ADMIN)
+    typeInTurn('TEST-typo-1', ADMIN_PASSWORD)
     const { exitCode, stdout, stderr } = await run('init payments')
-    expect([exitCode, await adminSecrets()]).toEqual([0, [ADMIN, 'theirs']])
+    expect(exitCode).toBe(0)
+    expect(await adminSecrets()).toEqual([ADMIN_PASSWORD, 'theirs'])
     expect(stdout + stderr).not.toContain('TEST-')
   })
 
   test('with #KEY, it gets JSON that a rotation can use', async () => {
     await setAdminPassword('secretsmanager:admin#officer')
-    typeInTurn(ADMIN)
+    typeInTurn(ADMIN_PASSWORD)
     await run('init payments')
-    expect(await adminSecrets()).toEqual(Array(2).fill(JSON.stringify({ officer: ADMIN })))
+    expect(await adminSecrets()).toEqual(Array(2).fill(JSON.stringify({ officer: ADMIN_PASSWORD })))
   })
 
   test.each([
-    ['two typos', '', ['TEST-typo-1', 'TEST-typo-2', ADMIN]],
-    ['an empty answer', '', ['', ADMIN]],
-    ['--yes', ' --yes', [ADMIN]],
+    ['two typos', '', ['TEST-typo-1', 'TEST-typo-2', ADMIN_PASSWORD]],
+    ['an empty answer', '', ['', ADMIN_PASSWORD]],
+    ['--yes', ' --yes', [ADMIN_PASSWORD]],
   ])('it stays empty after %s', async (_, flag, typed) => {
     typeInTurn(...typed)
     const { exitCode } = await run(`init payments${flag}`)
-    expect([exitCode, await adminSecrets()]).toEqual([6, [null, null]])
+    expect(exitCode).toBe(6)
+    expect(await adminSecrets()).toEqual([null, null])
   })
 })
 

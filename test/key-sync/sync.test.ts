@@ -39,7 +39,7 @@ async function withNewKeys(region = US, layout?: Layout): Promise<World> {
   return world
 }
 
-function labels(world: World): string[][] {
+function labelsByRegion(world: World): string[][] {
   return [US, EU, AP].map((region) => world.hsms.labelsIn(region))
 }
 
@@ -58,7 +58,7 @@ describe('keys sync', () => {
     const world = await withNewKeys()
     const revision = world.state(EU)?.revision
     expect((await sync(world)).outcome).toBe('done')
-    expect(labels(world)).toEqual([LABELS, LABELS, LABELS])
+    expect(labelsByRegion(world)).toEqual([LABELS, LABELS, LABELS])
     expect(world.calls.matching({ secret: ADMIN_SECRET })).toEqual([])
     expect(world.state(EU)?.revision).toBe(revision)
   })
@@ -67,14 +67,14 @@ describe('keys sync', () => {
     const world = await withNewKeys()
     expect((await errorOf(sync(world, { except: ['piar'] }))).code).toBe('USAGE')
     expect((await sync(world, { except: ['pair'] })).outcome).toBe('partial')
-    expect(labels(world)).toEqual([LABELS, ['aes'], ['aes']])
+    expect(labelsByRegion(world)).toEqual([LABELS, ['aes'], ['aes']])
   })
 
   test('copies only from --from, and only to --to', async () => {
     const world = await withNewKeys(EU)
     world.hsms.makeKey(AP, 'other')
     await sync(world, { from: [EU], to: [US] })
-    expect(labels(world)).toEqual([LABELS, LABELS, ['other']])
+    expect(labelsByRegion(world)).toEqual([LABELS, LABELS, ['other']])
   })
 
   test.each([
@@ -82,21 +82,19 @@ describe('keys sync', () => {
     ['declined', { confirm: async () => false }],
   ])('copies nothing if it is only %s', async (outcome, request) => {
     const world = await withNewKeys()
-    expect([(await sync(world, request)).outcome, labels(world)]).toEqual([
-      outcome,
-      [LABELS, [], []],
-    ])
+    expect((await sync(world, request)).outcome).toEqual(outcome)
+    expect(labelsByRegion(world)).toEqual([LABELS, [], []])
   })
 
   test('is finished by running it again, wherever it was killed', async () => {
-    const calm = await withNewKeys(EU)
-    await sync(calm, { from: [EU] })
-    for (const nth of callNumbers(calm)) {
+    const uninterruptedWorld = await withNewKeys(EU)
+    await sync(uninterruptedWorld, { from: [EU] })
+    for (const nth of callNumbers(uninterruptedWorld)) {
       const world = await withNewKeys(EU)
       world.calls.at({}, 'kill-after', nth)
       await startSync(world, { from: [EU] }).stopped()
       expect((await sync(world, { from: [EU] })).outcome).toBe('done')
-      expect(labels(world)).toEqual([LABELS, LABELS, LABELS])
+      expect(labelsByRegion(world)).toEqual([LABELS, LABELS, LABELS])
     }
   })
 
@@ -104,12 +102,8 @@ describe('keys sync', () => {
     const world = await withNewKeys(EU)
     world.calls.at({ name: 'replicateKey', region: US }, 'partial')
     const { outcome, keys } = await sync(world, { from: [EU], to: [US] })
-    expect([outcome, ...keys.map(({ result }) => result)]).toEqual([
-      'partial',
-      'failed',
-      'copied',
-      'copied',
-    ])
+    expect(outcome).toBe('partial')
+    expect(keys.map(({ result }) => result)).toEqual(['failed', 'copied', 'copied'])
     await sync(world, { from: [EU], to: [US] })
     expect(world.hsms.labelsIn(US)).toEqual(LABELS)
   })
@@ -131,7 +125,8 @@ describe('keys sync', () => {
     })
     world.hsms.deleteUser(USER, world.hsms.in(EU)[1]?.hsmId)
     const { outcome, next } = await sync(world)
-    expect([outcome, stepText(next)]).toEqual(['partial', expect.stringContaining('users list')])
+    expect(outcome).toBe('partial')
+    expect(stepText(next)).toEqual(expect.stringContaining('users list'))
   })
 
   test("a cluster that drops its connection doesn't stop the other", async () => {
@@ -141,7 +136,7 @@ describe('keys sync', () => {
       outcome: 'partial',
       error: { code: 'HSM_UNREACHABLE' },
     })
-    expect(labels(world)).toEqual([LABELS, [], LABELS])
+    expect(labelsByRegion(world)).toEqual([LABELS, [], LABELS])
   })
 
   test('holds back a key whose label or reference belongs to another key there', async () => {
@@ -156,10 +151,8 @@ describe('keys sync', () => {
         return true
       },
     })
-    expect([result.outcome, labels(world)]).toEqual([
-      'partial',
-      [LABELS, LABELS, ['pair', 'pair', 'same reference']],
-    ])
+    expect(result.outcome).toBe('partial')
+    expect(labelsByRegion(world)).toEqual([LABELS, LABELS, ['pair', 'pair', 'same reference']])
     expectScreen('keys-sync.txt', [
       ...renderKeyPlan(plans),
       '',
@@ -200,7 +193,8 @@ describe('keys sync', () => {
     world.hsms.setAttributes({ label: 'old' }, US)
     world.hsms.makeKey(US, 'card', { seed: 'successor' })
     const { outcome, findings } = await sync(world)
-    expect([outcome, world.calls.matching({ name: 'replicateKey' })]).toEqual(['partial', []])
+    expect(outcome).toBe('partial')
+    expect(world.calls.matching({ name: 'replicateKey' })).toEqual([])
     expect(findings.map(({ code }) => code)).toContain('KEYS_DIFFER')
   })
 
@@ -208,7 +202,7 @@ describe('keys sync', () => {
     const world = await rotatedWorld()
     for (const region of [US, EU]) world.hsms.makeKey(region, 'aes', { seed: region })
     expect((await sync(world, { from: [US, EU] })).outcome).toBe('partial')
-    expect(labels(world)).toEqual([['aes'], ['aes'], ['aes']])
+    expect(labelsByRegion(world)).toEqual([['aes'], ['aes'], ['aes']])
   })
 
   test.each<[string, Layout, (world: World) => void]>([
@@ -223,17 +217,16 @@ describe('keys sync', () => {
     prepare(world)
     const synced = await sync(world)
     const checked = await world.run((family) => checkFamily(family, { keys: true }))
-    expect([synced.outcome, checked.state]).toEqual(['partial', 'not-ready'])
+    expect(synced.outcome).toBe('partial')
+    expect(checked.state).toBe('not-ready')
     expect(keyErrors(synced.findings)).toEqual(keyErrors(checked.findings))
     expect(commandsIn(synced.next).filter(isSync)).toEqual(commandsIn(checked.next).filter(isSync))
   })
 
   test("isn't done while the applications' alternating user sees no key", async () => {
     const { outcome, findings } = await sync(await rotatedWorld({ alternate: true, keys: [] }))
-    expect([outcome, findings[0]?.message.headline]).toEqual([
-      'partial',
-      expect.stringContaining('sees no key'),
-    ])
+    expect(outcome).toBe('partial')
+    expect(findings[0]?.message.headline).toEqual(expect.stringContaining('sees no key'))
   })
 
   test('logs in as each alternating user for its own keys', async () => {
@@ -262,14 +255,8 @@ describe('keys sync', () => {
     world.calls.at({ name: 'shareKey', region: US }, 'deny')
     const { outcome, keys } = await sync(world, { from: [EU], to: [US] })
     const results = keys.map(({ result }) => result)
-    expect([outcome, ...results]).toEqual([
-      'partial',
-      'copied',
-      'copied',
-      'copied',
-      'failed',
-      'shared',
-    ])
+    expect(outcome).toBe('partial')
+    expect(results).toEqual(['copied', 'copied', 'copied', 'failed', 'shared'])
   })
 
   test("names an owner whose password it lacks, and copies the others' keys", async () => {
@@ -278,7 +265,8 @@ describe('keys sync', () => {
     world.hsms.makeKey(US, 'shared', { owner: 'stranger' })
     world.hsms.shareKeys([USER], US)
     const { outcome, keys } = await sync(world, { to: [EU] })
-    expect([outcome, world.hsms.labelsIn(EU)]).toEqual(['partial', LABELS])
+    expect(outcome).toBe('partial')
+    expect(world.hsms.labelsIn(EU)).toEqual(LABELS)
     expect(keys.find(({ result }) => result === 'held-back')?.reason).toContain('stranger')
   })
 
@@ -294,19 +282,19 @@ describe('keys sync', () => {
     world.hsms.setPassword(USER, new Secret('another-password'), EU)
     await sync(world)
     const { error, next } = await sync(world)
-    expect([error?.code, commandsIn(next)[0]]).toEqual([
-      'LOGIN_REFUSED',
-      'lockstep repair payments',
-    ])
+    expect(error?.code).toBe('LOGIN_REFUSED')
+    expect(commandsIn(next)[0]).toBe('lockstep repair payments')
     expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(1)
   })
 
   test('uses the new password if a rotation has run while a person read the plan', async () => {
     const world = await withNewKeys()
-    const asking = startSync(world, { confirm: () => world.time.wait(60_000).then(() => true) })
+    const pendingSync = startSync(world, {
+      confirm: () => world.time.wait(60_000).then(() => true),
+    })
     await world.time.pass(10_000)
     await world.change('rotate')
-    expect((await asking.result()).outcome).toBe('done')
+    expect((await pendingSync.result()).outcome).toBe('done')
     expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
   })
 
@@ -318,7 +306,7 @@ describe('keys sync', () => {
       return true
     }
     expect((await sync(world, { confirm })).outcome).toBe('partial')
-    expect(labels(world).slice(1)).toEqual([LABELS, LABELS])
+    expect(labelsByRegion(world).slice(1)).toEqual([LABELS, LABELS])
     expect([...(world.hsms.all[0]?.hsm.keys.values() ?? [])].at(-1)?.sharedWith).toEqual([])
   })
 
@@ -326,7 +314,8 @@ describe('keys sync', () => {
     const world = await withNewKeys(EU, { alternate: true })
     world.hsms.lock(USER, EU)
     const { outcome, next } = await sync(world, { from: [EU] })
-    expect([outcome, stepText(next)]).toEqual(['partial', expect.stringContaining('rotate start')])
+    expect(outcome).toBe('partial')
+    expect(stepText(next)).toEqual(expect.stringContaining('rotate start'))
   })
 
   test("doesn't log in while a Region is changing", async () => {
@@ -353,7 +342,8 @@ describe('keys sync', () => {
   test("doesn't call a skipped Region, and isn't done", async () => {
     const world = await withNewKeys(EU)
     expect((await sync(world, { from: [EU], skip: skipping(US) })).outcome).toBe('partial')
-    expect([world.calls.matching({ region: US }), world.hsms.labelsIn(AP)]).toEqual([[], LABELS])
+    expect(world.calls.matching({ region: US })).toEqual([])
+    expect(world.hsms.labelsIn(AP)).toEqual(LABELS)
   })
 
   test('needs CloudHSM CLI, and two running clusters', async () => {

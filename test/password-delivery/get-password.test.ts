@@ -18,7 +18,7 @@ import { tempFolders } from '../harness/temp-folder.js'
 import { EU, FIRST_PASSWORD, INACTIVE, STATE, US, USER } from '../world/layout.js'
 import { World } from '../world/world.js'
 
-const LOGIN = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
+const CREDENTIAL = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
 const newFolder = tempFolders()
 let folder: string
 let io: RecordingOperator
@@ -34,25 +34,25 @@ afterEach(() => {
 })
 
 describe('password get', () => {
-  const generation = newGeneration([LOGIN], 'given', 0)
+  const generation = newGeneration([CREDENTIAL], 'given', 0)
   const stateText = formatState({ ...emptyState(), generations: [generation] })
 
   test("a command gets the password on stdin, and the user's name", async () => {
     const to = parsePasswordSink('command:(echo $LOCKSTEP_USERNAME; cat) > ~/out')
-    await deliverPassword(LOGIN, { to }, io.signal)
+    await deliverPassword(CREDENTIAL, { to }, io.signal)
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe(`${USER}\nTEST-one`)
   })
 
   test('a command can open /dev/stdin, so install can give the file another mode', async () => {
     const to = parsePasswordSink('command:install -m 640 /dev/stdin ~/out')
-    await deliverPassword(LOGIN, { to }, io.signal)
+    await deliverPassword(CREDENTIAL, { to }, io.signal)
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe('TEST-one')
     expect((await stat(join(folder, 'out'))).mode & 0o777).toBe(0o640)
   })
 
   test("--pin puts the user's name first", async () => {
     await deliverPassword(
-      LOGIN,
+      CREDENTIAL,
       { to: parsePasswordSink(`file:${folder}/out`), pin: true },
       io.signal,
     )
@@ -64,7 +64,9 @@ describe('password get', () => {
     const show = `const p = fs.readFileSync(0, "utf8"); console.log("stdout")
       console.error("403 expired", p, JSON.stringify(p), btoa(p), btoa("x" + p), encodeURIComponent(p))`
     const to = parsePasswordSink(`command:'${process.execPath}' -e '${show}'; exit 2`)
-    const { message } = await errorOf(deliverPassword({ ...LOGIN, password }, { to }, io.signal))
+    const { message } = await errorOf(
+      deliverPassword({ ...CREDENTIAL, password }, { to }, io.signal),
+    )
     expect(message).toMatch(/code 2\n {2}\| 403 expired \[secret\] [^\n]+$/)
     expect(secretFinder([password.reveal()])(message)).toEqual([])
   })
@@ -75,7 +77,7 @@ describe('password get', () => {
     ['command:false', 'HOOK_FAILED'],
   ])('a delivery to %s fails with %s', async (to, code) => {
     const error = await errorOf(() =>
-      deliverPassword(LOGIN, { to: parsePasswordSink(to) }, io.signal),
+      deliverPassword(CREDENTIAL, { to: parsePasswordSink(to) }, io.signal),
     )
     expect(error.code).toBe(code)
   })
@@ -91,7 +93,7 @@ describe('password get', () => {
     expect((await errorOf(get(world))).code).toBe('PASSWORD_UNKNOWN')
     world.cloud.secrets.setReadLag(EU, 4000)
     world.cloud.write(EU, STATE, stateText.reveal())
-    expect((await get(world)).password.equals(LOGIN.password)).toBe(true)
+    expect((await get(world)).password.equals(CREDENTIAL.password)).toBe(true)
   })
 
   test("a hook that names another Region gets that Region's password", async () => {
@@ -106,7 +108,8 @@ describe('password get', () => {
     await world.change('repair')
     await world.change('rotate', { skip: skipping(EU) })
     const { user, password } = await get(world)
-    expect([user.name, world.hsms.accept(user.name, password, US)]).toEqual([INACTIVE, true])
+    expect(user.name).toEqual(INACTIVE)
+    expect(world.hsms.accept(user.name, password, US)).toBe(true)
     expect((await get(world, { region: EU })).password.equals(FIRST_PASSWORD)).toBe(true)
   })
 

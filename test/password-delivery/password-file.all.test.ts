@@ -6,7 +6,7 @@ import { describe, expect, test } from '@jest/globals'
 import { writeFileAtomically } from '../../src/core/os/files.js'
 import { isRoot } from '../harness/installed.js'
 import { tempFolders } from '../harness/temp-folder.js'
-import { expectRefused, PASSWORD, prepare } from './password-folder.js'
+import { expectRefused, PASSWORD, prepareFolder } from './password-folder.js'
 
 const newFolder = tempFolders()
 const asRoot = isRoot("password files among other accounts' files") ? describe : describe.skip
@@ -25,11 +25,11 @@ asRoot('a password file', () => {
       'another account',
     ],
   ])('%s is refused', async (_, script, relative, reason) => {
-    await expectRefused(prepare(await newFolder(), script), relative, reason)
+    await expectRefused(prepareFolder(await newFolder(), script), relative, reason)
   })
 
   test("doesn't take the owner of a file that is planted after the check", async () => {
-    const path = join(prepare(await newFolder(), FOREIGN_FILE), 'pin')
+    const path = join(prepareFolder(await newFolder(), FOREIGN_FILE), 'pin')
     await writeFileAtomically(path, PASSWORD.reveal(), { mode: 0o600 })
     expect((await stat(path)).uid).toBe(0)
   })

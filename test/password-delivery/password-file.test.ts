@@ -5,7 +5,7 @@ import { Secret } from '../../src/core/text/secret.js'
 import { writePasswordFile } from '../../src/password-delivery/password-file.js'
 import { stepText } from '../assertions/screens.js'
 import { tempFolders } from '../harness/temp-folder.js'
-import { expectRefused, PASSWORD, prepare } from './password-folder.js'
+import { expectRefused, PASSWORD, prepareFolder } from './password-folder.js'
 
 const newFolder = tempFolders()
 
@@ -15,7 +15,7 @@ describe('a password file', () => {
     ['behind a link like /var/run', 'mkdir run var; ln -s ../run var/run', 'var/run/pin'],
     ['behind an absolute link', 'mkdir a; ln -s "$PWD/a" link', 'link/pin'],
   ])('%s is created with mode 0600, and can be replaced', async (_, script, relative) => {
-    const path = join(prepare(await newFolder(), script), relative)
+    const path = join(prepareFolder(await newFolder(), script), relative)
     for (const password of [new Secret('TEST-earlier'), PASSWORD]) {
       await writePasswordFile(path, password)
       expect((await stat(path)).mode & 0o777).toBe(0o600)
@@ -29,17 +29,17 @@ describe('a password file', () => {
     ['in a missing folder', '', 'a/pin', 'no such file'],
     ['behind a loop of links', 'ln -s a a', 'a/pin', 'too many symbolic links'],
   ])('%s is refused', async (_, script, relative, reason) => {
-    await expectRefused(prepare(await newFolder(), script), relative, reason)
+    await expectRefused(prepareFolder(await newFolder(), script), relative, reason)
   })
 
   test('with another mode is refused, and the error names the command that can write it', async () => {
-    const folder = prepare(await newFolder(), 'touch pin; chmod 640 pin')
+    const folder = prepareFolder(await newFolder(), 'touch pin; chmod 640 pin')
     const { remedy } = await expectRefused(folder, 'pin', 'mode 0600')
     expect(stepText(remedy)).toContain(`'command:install -m 640 -g app /dev/stdin ${folder}/pin'`)
   })
 
   test("isn't readable through a hard link to the old file", async () => {
-    const folder = prepare(await newFolder(), 'echo old > pin; ln pin kept')
+    const folder = prepareFolder(await newFolder(), 'echo old > pin; ln pin kept')
     await writePasswordFile(join(folder, 'pin'), PASSWORD)
     expect(await readFile(join(folder, 'kept'), 'utf8')).toBe('old\n')
   })

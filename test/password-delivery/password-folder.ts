@@ -8,10 +8,11 @@ import { Secret } from '../../src/core/text/secret.js'
 import { writePasswordFile } from '../../src/password-delivery/password-file.js'
 import { errorOf } from '../assertions/errors.js'
 
+/** The password that these tests write. */
 export const PASSWORD = new Secret('TEST-one')
 
 /** Runs a script in a folder, with umask 077, and returns that folder. */
-export function prepare(folder: string, script: string): string {
+export function prepareFolder(folder: string, script: string): string {
   runScript(`umask 077; ${script}`, folder)
   return folder
 }
@@ -25,7 +26,8 @@ export async function expectRefused(
   const listFiles = "find . ! -type d -printf '%p %i %s %m %U\\n' | sort"
   const before = runScript(listFiles, folder)
   const error = await errorOf(writePasswordFile(join(folder, relative), PASSWORD))
-  expect([error.code, error.message]).toEqual(['FILE_UNUSABLE', expect.stringContaining(reason)])
+  expect(error.code).toBe('FILE_UNUSABLE')
+  expect(error.message).toEqual(expect.stringContaining(reason))
   expect(runScript(listFiles, folder)).toBe(before)
   return error
 }

@@ -21,7 +21,7 @@ test('a rotation during an outage ends with the failback that brings the last Re
   const world = await rotatedWorld()
   const request = { confirm: world.confirm, reason: 'INC-4411' }
   const screens: Block[][] = []
-  async function look(): Promise<void> {
+  async function captureHistory(): Promise<void> {
     screens.push(renderHistory(await world.run(readHistory)))
     await world.time.pass(3_600_000)
   }
@@ -30,11 +30,11 @@ test('a rotation during an outage ends with the failback that brings the last Re
   await world.change('rollback', { reason: 'CHG-1234' })
   await world.run((family) => failOverOne(family, { ...request, lost: [US, AP] }))
   await world.change('rotate', { skip: skipping(US, AP) })
-  await look()
+  await captureHistory()
   await world.run((family) => failBackOne(family, { ...request, skip: skipping(AP) }))
-  await look()
+  await captureHistory()
   await world.run((family) => failBackOne(family, request))
-  await look()
+  await captureHistory()
   expectScreen('history.txt', paragraphs(...screens))
   expect((await world.run(checkFamily)).history).toEqual((await world.run(readHistory)).history)
 })
@@ -86,10 +86,8 @@ test.each([
   ['unknown', 'unknown'],
 ])('%s is %s on a screen, and whole for an auditor', (by, name) => {
   const history = historyEntries([failedOver([US], 1)]).map((entry) => ({ ...entry, by }))
-  expect([false, true].map((inFull) => historyTable(history, inFull).rows[0]?.[3])).toEqual([
-    name,
-    by,
-  ])
+  expect(historyTable(history, false).rows[0]?.[3]).toBe(name)
+  expect(historyTable(history, true).rows[0]?.[3]).toBe(by)
 })
 
 function failedOver(lost: RegionName[], ms: number): RegionState {

@@ -26,8 +26,8 @@ import {
 import { World } from '../world/world.js'
 
 const BATCH = { type: 'CU', name: 'app_batch' } as const
-const OWN_USER = { type: 'CU', name: USER } as const
-const OTHER = new Secret('TEST-other-1')
+const FAMILY_USER = { type: 'CU', name: USER } as const
+const OTHER_PASSWORD = new Secret('TEST-other-1')
 
 describe('users verify', () => {
   test('each HSM gets one line, and at most one login', async () => {
@@ -35,7 +35,7 @@ describe('users verify', () => {
     const [, refusing = '', locked, lacking, unreachable = ''] = world.hsms
       .in(US)
       .map(({ hsmId }) => hsmId)
-    world.hsms.setPassword(BATCH.name, OTHER, refusing)
+    world.hsms.setPassword(BATCH.name, OTHER_PASSWORD, refusing)
     world.hsms.lock(BATCH.name, locked)
     world.hsms.deleteUser(BATCH.name, lacking)
     world.hsms.setReachable(unreachable, false)
@@ -55,19 +55,19 @@ describe('users verify', () => {
   test("a family's user is verified although the state is damaged", async () => {
     const world = newWorld()
     for (const region of [US, EU, AP]) world.cloud.write(region, STATE, 'damaged')
-    const { logins } = await verify(world, FIRST_PASSWORD, OWN_USER)
+    const { logins } = await verify(world, FIRST_PASSWORD, FAMILY_USER)
     expect(logins.map(({ outcome }) => outcome)).toEqual(Array(4).fill('accepted'))
   })
 
   test.each([
-    ['was changed by hand', OTHER, undefined, 'repair payments --current-password prompt'],
+    ['was changed by hand', OTHER_PASSWORD, undefined, 'repair payments --current-password prompt'],
     ['one Region refuses', FIRST_PASSWORD, EU, 'check payments'],
     ['no HSM accepts', FIRST_PASSWORD, undefined, 'check payments'],
   ])("for a family's password that %s, the step is the family's", async (_, typed, place, step) => {
     const world = newWorld()
     await world.change('repair')
-    world.hsms.setPassword(USER, OTHER, place)
-    const { next } = await verify(world, typed, OWN_USER)
+    world.hsms.setPassword(USER, OTHER_PASSWORD, place)
+    const { next } = await verify(world, typed, FAMILY_USER)
     expect(commandsIn(next)).toEqual([`lockstep ${step}`])
   })
 
@@ -75,26 +75,25 @@ describe('users verify', () => {
     const world = newWorld()
     await world.change('rotate')
     world.hsms.setPassword(USER, FIRST_PASSWORD)
-    const { next } = await verify(world, FIRST_PASSWORD, OWN_USER)
-    expect([world.works(US), ...commandsIn(next)]).toEqual([false, 'lockstep check payments'])
+    const { next } = await verify(world, FIRST_PASSWORD, FAMILY_USER)
+    expect(world.works(US)).toBe(false)
+    expect(commandsIn(next)).toEqual(['lockstep check payments'])
   })
 
   test("the inactive user's password that was set by hand leads to no command", async () => {
     const world = new World({ alternate: true })
     await world.change('rotate')
-    world.hsms.setPassword(USER, OTHER)
-    const { next } = await verify(world, OTHER, OWN_USER)
-    expect([world.works(US), stepText(next)]).toEqual([
-      true,
-      expect.stringContaining('only a rotation'),
-    ])
+    world.hsms.setPassword(USER, OTHER_PASSWORD)
+    const { next } = await verify(world, OTHER_PASSWORD, FAMILY_USER)
+    expect(world.works(US)).toBe(true)
+    expect(stepText(next)).toEqual(expect.stringContaining('only a rotation'))
   })
 
   test("a family's user who is locked everywhere leads to a repair", async () => {
     const world = newWorld({ utility: 'cloudhsm-cli' })
     await world.change('repair')
     world.hsms.lock(USER)
-    const { next } = await verify(world, FIRST_PASSWORD, OWN_USER)
+    const { next } = await verify(world, FIRST_PASSWORD, FAMILY_USER)
     expect(commandsIn(next).at(-1)).toBe('lockstep repair payments')
     await world.change('repair')
     expect(world.works(US)).toBe(true)
@@ -107,7 +106,7 @@ describe('users verify', () => {
 
   test("a failed login that doesn't mention the password is quoted, and leads to no write", async () => {
     const world = newWorld({ utility: 'cloudhsm-cli', switches: { errorTexts: 'nonsense' } })
-    world.hsms.setPassword(BATCH.name, OTHER, EU)
+    world.hsms.setPassword(BATCH.name, OTHER_PASSWORD, EU)
     const { errors, next } = await verify(world, FIRST_PASSWORD)
     expect(errors[0]?.message).toContain('Twas brillig')
     expect(next).toBeNull()
@@ -127,10 +126,14 @@ describe('users set-password', () => {
     const world = newWorld()
     world.hsms.lock(BATCH.name, US)
     world.hsms.deleteUser(BATCH.name, AP)
-    const result = await set(world)
+    const result = await runSetPassword(world)
     const names = world.calls.matching({ user: BATCH.name }).map(({ name }) => name)
     expect(names.join()).toBe(Array(3).fill('setPassword,login').join())
-    expect([US, EU, AP].map((region) => accepts(world, OTHER, region))).toEqual([true, true, false])
+    expect([US, EU, AP].map((region) => accepts(world, OTHER_PASSWORD, region))).toEqual([
+      true,
+      true,
+      false,
+    ])
     expect(result.outcome).toBe('partial')
     expectScreen('users-set-password.txt', [
       ...renderPasswordPlan(result.plan),
@@ -144,12 +147,11 @@ describe('users set-password', () => {
   test('a skipped Region keeps its password', async () => {
     const world = newWorld({ utility: 'cloudhsm-cli' })
     world.setLost(EU)
-    const { outcome, next } = await set(world, {}, [EU])
-    expect([outcome, commandsIn(next)]).toEqual([
-      'partial',
-      ['lockstep users set-password payments --user app_batch'],
-    ])
-    expect([accepts(world, OTHER, AP), accepts(world, FIRST_PASSWORD, EU)]).toEqual([true, true])
+    const { outcome, next } = await runSetPassword(world, {}, [EU])
+    expect(outcome).toBe('partial')
+    expect(commandsIn(next)).toEqual(['lockstep users set-password payments --user app_batch'])
+    expect(accepts(world, OTHER_PASSWORD, AP)).toBe(true)
+    expect(accepts(world, FIRST_PASSWORD, EU)).toBe(true)
   })
 
   test.each([
@@ -159,7 +161,7 @@ describe('users set-password', () => {
     const world = newWorld({ utility })
     world.applications.start(US, [{ user: BATCH, password: FIRST_PASSWORD }])
     for (let tries = 0; tries < 5; tries++)
-      expect((await set(world)).error?.code).toBe('USER_LOGGED_IN')
+      expect((await runSetPassword(world)).error?.code).toBe('USER_LOGGED_IN')
     expect(world.calls.matching({ name: 'login', user: BATCH.name })).toEqual([])
     expect(accepts(world, FIRST_PASSWORD)).toBe(true)
   })
@@ -168,17 +170,21 @@ describe('users set-password', () => {
     const world = newWorld({ utility: 'cloudhsm-cli' })
     world.hsms.lock(BATCH.name, 'hsm-aaaaaaaaaab')
     world.applications.startStray(US, [{ user: BATCH, password: FIRST_PASSWORD }])
-    const { outcome } = await set(world, { password: world.sourceOf(FIRST_PASSWORD), to: [US] })
-    expect([outcome, accepts(world, FIRST_PASSWORD)]).toEqual(['done', true])
+    const { outcome } = await runSetPassword(world, {
+      password: world.sourceOf(FIRST_PASSWORD),
+      to: [US],
+    })
+    expect(outcome).toBe('done')
+    expect(accepts(world, FIRST_PASSWORD)).toBe(true)
   })
 
   test("for a family's admin, the plan says that admin-password must follow", async () => {
     const world = newWorld({
       secondAdmin: 'existing',
-      settings: { users: [OWN_USER], adminState: undefined, secondAdmin: undefined },
+      settings: { users: [FAMILY_USER], adminState: undefined, secondAdmin: undefined },
     })
     const admin = { type: 'CO', name: SECOND_ADMIN } as const
-    const { plan } = await set(world, {
+    const { plan } = await runSetPassword(world, {
       user: { type: 'CO', name: ADMIN },
       admin,
       confirm: async () => false,
@@ -190,11 +196,12 @@ describe('users set-password', () => {
     ['deny', 'unknown'],
     ['drop-after', 'unknown'],
     ['signal', 'confirmed'],
-  ] as const)('after the fault %s, the HSM is only called %s, and no more is sent', async (fault, known) => {
+  ] as const)('after the fault %s, the HSM is only called %s, and no more is sent', async (fault, status) => {
     const world = newWorld()
     world.calls.at({ name: 'setPassword', region: EU }, fault)
-    const { outcome, sent, next } = await set(world)
-    expect([outcome, ...Object.values(sent)]).toEqual(['partial', 'verified', 'verified', known])
+    const { outcome, sent, next } = await runSetPassword(world)
+    expect(outcome).toBe('partial')
+    expect(Object.values(sent)).toEqual(['verified', 'verified', status])
     expect(accepts(world, FIRST_PASSWORD, AP)).toBe(true)
     expect(stepText(next)).toMatch(/--to hsm-b\w+,hsm-c\w+\.$/)
   })
@@ -202,8 +209,9 @@ describe('users set-password', () => {
   test("a reported success doesn't count if the login is refused", async () => {
     const world = newWorld()
     world.calls.onArrived = () => world.hsms.setPassword(BATCH.name, FIRST_PASSWORD)
-    const { error, sent } = await set(world)
-    expect([error?.code, ...Object.values(sent)]).toEqual(['LOGIN_REFUSED', 'unknown'])
+    const { error, sent } = await runSetPassword(world)
+    expect(error?.code).toBe('LOGIN_REFUSED')
+    expect(Object.values(sent)).toEqual(['unknown'])
   })
 
   test.each([
@@ -211,13 +219,16 @@ describe('users set-password', () => {
     true,
   ])("after a typo in the admin's password, only that is asked for again (admin-state: %s)", async (secondAdmin) => {
     const world = newWorld({ secondAdmin })
-    world.typed.push(OTHER, new Secret('TEST-mistyped'), ADMIN_PASSWORD)
-    await set(world, { password: PROMPT, adminPasswords: [{ clusterId: null, source: PROMPT }] })
-    expect(accepts(world, OTHER)).toBe(true)
+    world.typed.push(OTHER_PASSWORD, new Secret('TEST-mistyped'), ADMIN_PASSWORD)
+    await runSetPassword(world, {
+      password: PROMPT,
+      adminPasswords: [{ clusterId: null, source: PROMPT }],
+    })
+    expect(accepts(world, OTHER_PASSWORD)).toBe(true)
   })
 
   test.each<[string, SetPasswordRequest['user'], string]>([
-    ["a user whose password the family's secret has", OWN_USER, 'USER_NOT_ROTATABLE'],
+    ["a user whose password the family's secret has", FAMILY_USER, 'USER_NOT_ROTATABLE'],
     ['the acting admin', { type: 'CO', name: ADMIN }, 'USER_NOT_ROTATABLE'],
     ["AWS's own user", { type: 'AU', name: 'app_user' }, 'USER_NOT_ROTATABLE'],
     ['a user who has MFA', BATCH, 'USER_NOT_ROTATABLE'],
@@ -226,7 +237,7 @@ describe('users set-password', () => {
     const world = newWorld({
       clusters: [{ region: US, hsms: 1, users: [{ ...BATCH, twoFactor: true }] }],
     })
-    expect((await errorOf(set(world, { user }))).code).toBe(code)
+    expect((await errorOf(runSetPassword(world, { user }))).code).toBe(code)
     expect(world.calls.matching({ name: 'login' })).toEqual([])
   })
 })
@@ -237,11 +248,11 @@ describe.each([
 ] as const)('two passwords for one user, with %s', (utility) => {
   const password = { kind: 'secretsmanager', value: 'batch' } as const
 
-  /** The secret `batch` has another password in `EU`, where the HSM doesn't have that yet. */
-  function withSecrets(): World {
+  /** Returns a world whose secret `batch` has another password in `EU` than the HSM there. */
+  function worldWithSecrets(): World {
     const world = newWorld({ utility })
     for (const region of [US, EU, AP]) {
-      const SecretString = (region === EU ? OTHER : FIRST_PASSWORD).reveal()
+      const SecretString = (region === EU ? OTHER_PASSWORD : FIRST_PASSWORD).reveal()
       world.cloud.send(region, 'CreateSecret', { Name: 'batch', SecretString })
     }
     return world
@@ -250,32 +261,33 @@ describe.each([
   test.each([undefined, false, true])('--to makes them only after a yes (%s)', async (answer) => {
     const world = newWorld({ utility })
     world.hsms.lock(BATCH.name, US)
-    const ending = catchExpected(set(world, { to: [EU] }))
+    const result = catchExpected(runSetPassword(world, { to: [EU] }))
     if (answer !== undefined)
       Object.assign(world.processes[0] ?? {}, { askYesNo: async () => answer })
-    expect(await ending).toMatchObject(answer ? { outcome: 'done' } : { code: 'APPROVAL_NEEDED' })
-    expect(accepts(world, OTHER, EU)).toBe(answer === true)
+    expect(await result).toMatchObject(answer ? { outcome: 'done' } : { code: 'APPROVAL_NEEDED' })
+    expect(accepts(world, OTHER_PASSWORD, EU)).toBe(answer === true)
     expect(world.calls.matching({ name: 'login', user: BATCH.name, region: AP })).toHaveLength(1)
   })
 
   test("HSMs that --to leaves out don't stop an unlock by being down", async () => {
     const world = newWorld({ utility })
     for (const region of [US, AP]) world.hsms.setReachable(region, false)
-    await set(world, { to: [EU] })
-    expect(accepts(world, OTHER, EU)).toBe(true)
+    await runSetPassword(world, { to: [EU] })
+    expect(accepts(world, OTHER_PASSWORD, EU)).toBe(true)
   })
 
   test.each([
     [[EU]],
     [undefined],
   ])("each Region gets its own secret's value (--to %s)", async (to) => {
-    const world = withSecrets()
-    await set(world, { password, to })
-    expect([accepts(world, OTHER, EU), accepts(world, FIRST_PASSWORD, US)]).toEqual([true, true])
+    const world = worldWithSecrets()
+    await runSetPassword(world, { password, to })
+    expect(accepts(world, OTHER_PASSWORD, EU)).toBe(true)
+    expect(accepts(world, FIRST_PASSWORD, US)).toBe(true)
   })
 
   test("users verify tries each Region's own secret, and its only step sets that", async () => {
-    const { next } = await withSecrets().run(async (family) =>
+    const { next } = await worldWithSecrets().run(async (family) =>
       verifyUser(await openClones(family), { user: BATCH, password }),
     )
     expect(commandsIn(next)).toEqual([
@@ -287,26 +299,30 @@ describe.each([
 test('--to also asks if the user is locked on all the other HSMs', async () => {
   const world = newWorld({})
   world.hsms.lock(BATCH.name)
-  expect((await errorOf(set(world, { to: [EU] }))).code).toBe('APPROVAL_NEEDED')
+  expect((await errorOf(runSetPassword(world, { to: [EU] }))).code).toBe('APPROVAL_NEEDED')
 })
 
 test('with CMU, the password of --to is tried on an HSM of the same cluster', async () => {
   const world = newWorld({ clusters: [US, EU].map((region) => ({ region, hsms: 2 })) })
-  world.hsms.setPassword(BATCH.name, OTHER, US)
+  world.hsms.setPassword(BATCH.name, OTHER_PASSWORD, US)
   const to = [world.hsms.in(EU)[0]?.hsmId ?? '']
-  expect((await errorOf(set(world, { to }))).code).toBe('APPROVAL_NEEDED')
+  expect((await errorOf(runSetPassword(world, { to }))).code).toBe('APPROVAL_NEEDED')
 })
 
 test.each([
   [[ADMIN_PASSWORD]],
-  [[OTHER, ADMIN_PASSWORD]],
+  [[OTHER_PASSWORD, ADMIN_PASSWORD]],
 ])("no user gets the admin's password, also after a typo in it (%#)", async (typed) => {
   const world = newWorld()
   world.typed.push(ADMIN_PASSWORD, ...typed)
   const { code } = await errorOf(
-    set(world, { password: PROMPT, adminPasswords: [{ clusterId: null, source: PROMPT }] }),
+    runSetPassword(world, {
+      password: PROMPT,
+      adminPasswords: [{ clusterId: null, source: PROMPT }],
+    }),
   )
-  expect([code, accepts(world, FIRST_PASSWORD)]).toEqual(['PASSWORD_UNUSABLE', true])
+  expect(code).toBe('PASSWORD_UNUSABLE')
+  expect(accepts(world, FIRST_PASSWORD)).toBe(true)
 })
 
 describe('the last login before a lock', () => {
@@ -319,7 +335,10 @@ describe('the last login before a lock', () => {
     setFailures(world, BATCH.name, EU, 4)
     const { logins } = await world.run(async (family) => {
       if (answer !== undefined) family.io.askYesNo = async () => answer
-      return verifyUser(await openClones(family), { user: BATCH, password: world.sourceOf(OTHER) })
+      return verifyUser(await openClones(family), {
+        user: BATCH,
+        password: world.sourceOf(OTHER_PASSWORD),
+      })
     })
     expect(logins.map((login) => login.outcome)).toEqual(['refused', 'refused', outcome, 'refused'])
     expect(accepts(world, FIRST_PASSWORD, EU)).toBe(!answer)
@@ -330,12 +349,10 @@ describe('the last login before a lock', () => {
     setFailures(world, ADMIN, US, 3)
     world.typed.push(new Secret('TEST-mistyped-1'), new Secret('TEST-mistyped-2'))
     const error = await errorOf(
-      set(world, { adminPasswords: [{ clusterId: null, source: PROMPT }] }),
+      runSetPassword(world, { adminPasswords: [{ clusterId: null, source: PROMPT }] }),
     )
-    expect([error.code, world.hsms.accept(ADMIN, ADMIN_PASSWORD)]).toEqual([
-      'APPROVAL_NEEDED',
-      true,
-    ])
+    expect(error.code).toBe('APPROVAL_NEEDED')
+    expect(world.hsms.accept(ADMIN, ADMIN_PASSWORD)).toBe(true)
   })
 })
 
@@ -344,10 +361,10 @@ function setFailures(world: World, name: string, place: string, failures: number
     Object.assign(hsm.findByName(name) ?? {}, { failures })
 }
 
-/** The HSMs also have `BATCH`, which isn't the family's. */
+/** Returns a world whose HSMs also have `BATCH`, a user who isn't the family's. */
 function newWorld(layout: Layout = {}): World {
   const users = [USER, BATCH.name] as const
-  return new World({ utility: 'cmu', users, settings: { users: [OWN_USER] }, ...layout })
+  return new World({ utility: 'cmu', users, settings: { users: [FAMILY_USER] }, ...layout })
 }
 
 function verify(world: World, password: Secret, user: SetPasswordRequest['user'] = BATCH) {
@@ -356,10 +373,18 @@ function verify(world: World, password: Secret, user: SetPasswordRequest['user']
   )
 }
 
-function set(world: World, request: Partial<SetPasswordRequest> = {}, skip: string[] = []) {
-  const usual = { user: BATCH, password: world.sourceOf(OTHER), confirm: async () => true }
+function runSetPassword(
+  world: World,
+  request: Partial<SetPasswordRequest> = {},
+  skip: string[] = [],
+) {
+  const defaults = {
+    user: BATCH,
+    password: world.sourceOf(OTHER_PASSWORD),
+    confirm: async () => true,
+  }
   return world.run(async (family) =>
-    setPassword(await openClones(family, { skip: skipping(...skip) }), { ...usual, ...request }),
+    setPassword(await openClones(family, { skip: skipping(...skip) }), { ...defaults, ...request }),
   )
 }
 

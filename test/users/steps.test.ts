@@ -1,4 +1,5 @@
-// Which of the five fixed steps follows what. The random scenarios follow them to their end.
+// Tests which next step the `users` commands suggest. The random scenarios test that following
+// these steps ends the trouble.
 
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
@@ -26,7 +27,7 @@ import {
 import { World } from '../world/world.js'
 
 const BATCH = { type: 'CU', name: 'app_batch' } as const
-const OTHER = new Secret('TEST-other-1')
+const OTHER_PASSWORD = new Secret('TEST-other-1')
 const [US_1, US_2, EU_1, AP_1] = [
   'hsm-aaaaaaaaaaa',
   'hsm-aaaaaaaaaab',
@@ -74,18 +75,16 @@ describe('a user who is missing or locked', () => {
 
 describe('a typed password', () => {
   test('that no target accepts gets no command', async () => {
-    const next = await stepAfterVerify(newWorld(), OTHER)
-    expect([commandsIn(next), stepText(next)]).toEqual([
-      [],
-      expect.stringContaining('mistyped or outdated'),
-    ])
+    const next = await stepAfterVerify(newWorld(), OTHER_PASSWORD)
+    expect(commandsIn(next)).toEqual([])
+    expect(stepText(next)).toEqual(expect.stringContaining('mistyped or outdated'))
   })
 
   test('that even a single HSM accepts is set on the others, or copied with CMU', async () => {
     const world = newWorld()
-    world.hsms.setPassword(BATCH.name, OTHER, EU)
+    world.hsms.setPassword(BATCH.name, OTHER_PASSWORD, EU)
     const to = `--to ${US_1} --to ${US_2} --to ${AP_1}`
-    expect(commandsIn(await stepAfterVerify(world, OTHER))).toEqual([
+    expect(commandsIn(await stepAfterVerify(world, OTHER_PASSWORD))).toEqual([
       `${SET} ${to}`,
       `${SYNC} --from ${EU_1} ${to}`,
     ])
@@ -93,7 +92,7 @@ describe('a typed password', () => {
 
   test("isn't copied with CloudHSM CLI", async () => {
     const world = newWorld({ utility: 'cloudhsm-cli' })
-    world.hsms.setPassword(BATCH.name, OTHER, EU)
+    world.hsms.setPassword(BATCH.name, OTHER_PASSWORD, EU)
     expect(commandsIn(await stepAfterVerify(world, FIRST_PASSWORD))).toEqual([`${SET} --to ${B}`])
   })
 })
@@ -101,7 +100,7 @@ describe('a typed password', () => {
 test('after a refused write, the step names the cause, and the same command for what is left', async () => {
   const world = newWorld({ switches: { syncUserOntoLoggedIn: 'deny' } })
   world.applications.start(EU, [{ user: BATCH, password: FIRST_PASSWORD }])
-  world.hsms.setPassword(BATCH.name, OTHER, US)
+  world.hsms.setPassword(BATCH.name, OTHER_PASSWORD, US)
   const { next } = await world.run(async (family) => {
     family.io.rerun = () => again({ to: [EU, AP, US] })
     return syncUser(await openClones(family), { user: BATCH, from: US, confirm: async () => true })
@@ -113,8 +112,8 @@ test('after a refused write, the step names the cause, and the same command for 
 describe("an admin's password that one HSM refuses", () => {
   test('is set there by another admin, after which the stored one needs no --retry', async () => {
     const world = newWorld()
-    world.hsms.setPassword(ADMIN, OTHER, EU)
-    expect(commandsIn((await errorOf(set(world))).remedy)).toEqual([
+    world.hsms.setPassword(ADMIN, OTHER_PASSWORD, EU)
+    expect(commandsIn((await errorOf(runSetPassword(world))).remedy)).toEqual([
       `lockstep users set-password payments --user CO:admin --to ${EU_1} --admin ${SECOND_ADMIN}`,
     ])
     world.typed.push(new Secret('password-of-second'))
@@ -122,24 +121,29 @@ describe("an admin's password that one HSM refuses", () => {
       { type: 'CO', name: ADMIN },
       { type: 'CO', name: SECOND_ADMIN },
     ] as const
-    await set(world, { user, admin, to: [EU_1], password: world.sourceOf(ADMIN_PASSWORD) })
-    expect((await set(world)).outcome).toBe('done')
+    await runSetPassword(world, {
+      user,
+      admin,
+      to: [EU_1],
+      password: world.sourceOf(ADMIN_PASSWORD),
+    })
+    expect((await runSetPassword(world)).outcome).toBe('done')
   })
 
   test("gets AWS's dialog if the other admin has a failed login there", async () => {
     const world = newWorld()
-    world.hsms.setPassword(ADMIN, OTHER, EU)
+    world.hsms.setPassword(ADMIN, OTHER_PASSWORD, EU)
     Object.assign(world.hsms.in(EU)[0]?.hsm.findByName(SECOND_ADMIN) ?? {}, { failures: 1 })
-    const { remedy } = await errorOf(set(world))
+    const { remedy } = await errorOf(runSetPassword(world))
     expect(stepText(remedy)).toMatch(/loginHSM.*changePswd CO admin -hpswd.*replace that HSM/s)
   })
 
   test("isn't tried twice on the first HSM, and is verified on the others", async () => {
     const world = newWorld()
-    world.hsms.setPassword(ADMIN, OTHER, US_1)
+    world.hsms.setPassword(ADMIN, OTHER_PASSWORD, US_1)
     world.typed.push(ADMIN_PASSWORD, ADMIN_PASSWORD)
     const { remedy } = await errorOf(
-      set(world, { adminPasswords: [{ clusterId: null, source: PROMPT }] }),
+      runSetPassword(world, { adminPasswords: [{ clusterId: null, source: PROMPT }] }),
     )
     expect(commandsIn(remedy)).toEqual(['lockstep users verify payments --user CO:admin'])
     expect(world.calls.matching({ name: 'login' })).toHaveLength(1)
@@ -171,7 +175,7 @@ describe('an admin for whom CMU counts five failed logins', () => {
   })
 })
 
-/** The HSMs also have `BATCH` and a second admin, which aren't the family's. */
+/** Returns a world whose HSMs also have `BATCH` and a second admin, which aren't the family's. */
 function newWorld(layout: Layout = {}): World {
   return new World({
     utility: 'cmu',
@@ -188,7 +192,7 @@ function newWorld(layout: Layout = {}): World {
 
 async function listedCommands(world: World): Promise<string[]> {
   const { steps } = await world.run(async (family) => listUsers(await openClones(family)))
-  return steps.flatMap((one) => one.steps).flatMap(commandsIn)
+  return steps.flatMap((entry) => entry.steps).flatMap(commandsIn)
 }
 
 async function stepAfterVerify(world: World, password: Secret) {
@@ -196,9 +200,13 @@ async function stepAfterVerify(world: World, password: Secret) {
   return (await world.run(async (family) => verifyUser(await openClones(family), request))).next
 }
 
-function set(world: World, request: Partial<SetPasswordRequest> = {}) {
-  const usual = { user: BATCH, password: world.sourceOf(OTHER), confirm: async () => true }
+function runSetPassword(world: World, request: Partial<SetPasswordRequest> = {}) {
+  const defaults = {
+    user: BATCH,
+    password: world.sourceOf(OTHER_PASSWORD),
+    confirm: async () => true,
+  }
   return world.run(async (family) =>
-    setPassword(await openClones(family), { ...usual, ...request }),
+    setPassword(await openClones(family), { ...defaults, ...request }),
   )
 }

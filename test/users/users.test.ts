@@ -27,7 +27,7 @@ import { World } from '../world/world.js'
 
 const BATCH = 'app_batch'
 const BY_HAND = new Secret('changed-by-hand')
-const OWN_USER = { type: 'CU', name: USER } as const
+const FAMILY_USER = { type: 'CU', name: USER } as const
 
 describe('users list', () => {
   test('users that differ are marked, and the HSMs are named, without a login', async () => {
@@ -49,7 +49,8 @@ describe('users list', () => {
     world.hsms.setReachable('hsm-aaaaaaaaaaa', false)
     const joining = world.hsms.add(B, 'CREATE_IN_PROGRESS')
     const { listings, differing, errors } = await list(world)
-    expect([listings.length, differing]).toEqual([3, []])
+    expect(listings.length).toBe(3)
+    expect(differing).toEqual([])
     expect(errors.map(({ code }) => code)).toEqual(['HSM_UNREACHABLE', 'CLUSTER_UNUSABLE'])
     expect((await list(world, ['hsm-aaaaaaaaaaa', joining.hsmId])).errors).toEqual([])
   })
@@ -84,11 +85,11 @@ describe('users sync', () => {
   test('user replicate creates a missing user, and never passes for changing an existing one', async () => {
     const world = newWorld({ utility: 'cloudhsm-cli' })
     world.hsms.deleteUser(BATCH, EU)
-    expect(await refusal(world, { to: [EU, AP] })).toBe('USER_NOT_ROTATABLE')
+    expect(await refusalCodeOf(world, { to: [EU, AP] })).toBe('USER_NOT_ROTATABLE')
     await sync(world)
     expect(world.hsms.accept(BATCH, BY_HAND, EU)).toBe(true)
     expect(world.hsms.accept(BATCH, FIRST_PASSWORD, AP)).toBe(true)
-    expect(await refusal(world)).toBe('USER_NOT_ROTATABLE')
+    expect(await refusalCodeOf(world)).toBe('USER_NOT_ROTATABLE')
   })
 
   test('a sync needs no answer from STS', async () => {
@@ -98,7 +99,8 @@ describe('users sync', () => {
       const user = { type: 'CU', name: BATCH } as const
       return syncUser(await openClones(family), { user, from: US, confirm: async () => true })
     })
-    expect([plan.account, world.hsms.accept(BATCH, BY_HAND)]).toEqual([null, true])
+    expect(plan.account).toBeNull()
+    expect(world.hsms.accept(BATCH, BY_HAND)).toBe(true)
   })
 
   test('a "no" costs no login', async () => {
@@ -115,7 +117,7 @@ describe('users sync', () => {
     ['a server ID', { to: ['2'] }, 'USAGE'],
     ['the source as the only destination', { from: EU, to: [B] }, 'USAGE'],
   ])('%s is refused', async (_, request, code) => {
-    expect(await refusal(newWorld(), request)).toBe(code)
+    expect(await refusalCodeOf(newWorld(), request)).toBe(code)
   })
 
   test.each<[string, Partial<NonNullable<Layout['clusters']>[number]>, string]>([
@@ -148,7 +150,7 @@ describe('users sync', () => {
         { region: EU, hsms: 1, ...clone },
       ],
     })
-    expect(await refusal(world)).toBe(code)
+    expect(await refusalCodeOf(world)).toBe(code)
     expect(world.calls.matching({ name: 'login' })).toEqual([])
   })
 
@@ -160,7 +162,7 @@ describe('users sync', () => {
     }
     const world = newWorld({ clusters: [source, { region: EU, hsms: 1 }] })
     world.hsms.deleteUser(BATCH, EU)
-    expect(await refusal(world)).toBe('USER_NOT_ROTATABLE')
+    expect(await refusalCodeOf(world)).toBe('USER_NOT_ROTATABLE')
   })
 
   test("a user that appears during the question isn't overwritten", async () => {
@@ -172,7 +174,7 @@ describe('users sync', () => {
       if (user) hsm?.put(user)
       return true
     }
-    expect(await refusal(world, { confirm })).toBe('IN_USE')
+    expect(await refusalCodeOf(world, { confirm })).toBe('IN_USE')
   })
 
   test("a wrong admin's password costs one failed login, until a person types the password", async () => {
@@ -182,8 +184,8 @@ describe('users sync', () => {
     const adminPasswords = [
       { clusterId: null, source: { kind: 'secretsmanager', value: 'wrong' } },
     ] as const
-    expect(await refusal(world, { adminPasswords })).toBe('ADMIN_REFUSED')
-    expect(await refusal(world, { adminPasswords })).toBe('ADMIN_REFUSED')
+    expect(await refusalCodeOf(world, { adminPasswords })).toBe('ADMIN_REFUSED')
+    expect(await refusalCodeOf(world, { adminPasswords })).toBe('ADMIN_REFUSED')
     expect(world.calls.matching({ name: 'login' })).toHaveLength(1)
     world.typed.push(ADMIN_PASSWORD)
     await sync(world, { adminPasswords: [{ clusterId: null, source: PROMPT }] })
@@ -197,7 +199,8 @@ describe('users sync', () => {
     const world = newWorld()
     world.calls.at({ name: 'replicate', region: EU }, fault)
     const { outcome, sent } = await sync(world)
-    expect([outcome, ...Object.values(sent)]).toEqual(['partial', 'confirmed', 'unknown'])
+    expect(outcome).toBe('partial')
+    expect(Object.values(sent)).toEqual(['confirmed', 'unknown'])
     expect(world.hsms.accept(BATCH, FIRST_PASSWORD, AP)).toBe(true)
   })
 
@@ -235,14 +238,14 @@ describe("users sync of a family's user", () => {
     await world.change('rotate')
     expect(world.published(US)[0]?.user.name).toBe(INACTIVE)
     world.hsms.deleteUser(USER, EU)
-    expect(await refusal(world, { user: OWN_USER })).toBe('USER_NOT_ROTATABLE')
+    expect(await refusalCodeOf(world, { user: FAMILY_USER })).toBe('USER_NOT_ROTATABLE')
   })
 
   test('before the first rotation, a user that a secret has can be created but not overwritten', async () => {
     const world = newWorld()
     world.hsms.deleteUser(USER, EU)
-    expect(await refusal(world, { user: OWN_USER })).toBe('USER_NOT_ROTATABLE')
-    await sync(world, { user: OWN_USER, to: [EU] })
+    expect(await refusalCodeOf(world, { user: FAMILY_USER })).toBe('USER_NOT_ROTATABLE')
+    await sync(world, { user: FAMILY_USER, to: [EU] })
     expect(world.works(EU)).toBe(true)
   })
 
@@ -255,32 +258,36 @@ describe("users sync of a family's user", () => {
           await family.clock.wait(600_000)
           return true
         }
-        return syncUser(await openClones(family), { user: OWN_USER, from: EU, confirm })
+        return syncUser(await openClones(family), { user: FAMILY_USER, from: EU, confirm })
       }),
     )
-    expect([error.code, world.works(US)]).toEqual(['USER_NOT_ROTATABLE', true])
+    expect(error.code).toBe('USER_NOT_ROTATABLE')
+    expect(world.works(US)).toBe(true)
   })
 
   test("a damaged state doesn't pass for an empty one", async () => {
     const world = newWorld({ secrets: 'none' })
     world.cloud.write(EU, STATE, 'damaged')
-    expect(await refusal(world, { user: OWN_USER })).toBe('STATE_UNUSABLE')
+    expect(await refusalCodeOf(world, { user: FAMILY_USER })).toBe('STATE_UNUSABLE')
   })
 
   test('a first rotation that has only taken its leases stops a sync', async () => {
     const world = newWorld({ secrets: 'none' })
     world.calls.at({ name: 'login' }, 'kill-before')
     await world.startChange('rotate').stopped()
-    expect(await refusal(world, { user: OWN_USER })).toBe('IN_USE')
+    expect(await refusalCodeOf(world, { user: FAMILY_USER })).toBe('IN_USE')
   })
 })
 
-/** The HSMs also have `BATCH`, which isn't the family's, and has another password on the source. */
+/**
+ * Returns a world whose HSMs also have `BATCH`, a user who isn't the family's, and who has another
+ * password on the source.
+ */
 function newWorld(layout: Layout = {}): World {
   const world = new World({
     utility: 'cmu',
     users: [USER, BATCH],
-    settings: { users: [OWN_USER] },
+    settings: { users: [FAMILY_USER] },
     ...layout,
   })
   world.hsms.setPassword(BATCH, BY_HAND, US)
@@ -294,12 +301,18 @@ function list(world: World, skip: string[] = []) {
 }
 
 function sync(world: World, request: Partial<UserSyncRequest> = {}) {
-  const usual = { user: { type: 'CU', name: BATCH }, from: US, confirm: async () => true } as const
-  return world.run(async (family) => syncUser(await openClones(family), { ...usual, ...request }))
+  const defaults = {
+    user: { type: 'CU', name: BATCH },
+    from: US,
+    confirm: async () => true,
+  } as const
+  return world.run(async (family) =>
+    syncUser(await openClones(family), { ...defaults, ...request }),
+  )
 }
 
 /** Returns the code with which a sync is refused, and checks that it has written to no HSM. */
-async function refusal(world: World, request?: Partial<UserSyncRequest>): Promise<string> {
+async function refusalCodeOf(world: World, request?: Partial<UserSyncRequest>): Promise<string> {
   const writes = world.calls.hsmWrites.length
   const { code } = await errorOf(sync(world, request))
   expect(world.calls.hsmWrites).toHaveLength(writes)
