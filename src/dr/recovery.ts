@@ -1,3 +1,5 @@
+// What the results of a failover and a failback have in common.
+
 import type { RegionName } from '../core/ids.js'
 import type { CommandResult } from '../family/results/command-result.js'
 import type { Findings } from '../family/results/findings.js'
@@ -5,7 +7,9 @@ import type { FamilySettings } from '../family/settings/settings.js'
 import type { ChangingKind } from '../family/state/document.js'
 import type { ChangeResult } from '../rotation/model/change.js'
 
-/** How a failover or a failback has ended. It's `partial` if a Region doesn't work or isn't ready. */
+/**
+ * The result of a failover or a failback. It's `partial` if a Region doesn't work or isn't ready.
+ */
 export interface RecoveryResult extends CommandResult {
   /** The Regions that the family has failed over from. Empty if it has lost none. */
   readonly lost: readonly RegionName[]
@@ -40,7 +44,10 @@ export interface RecoveredRegion {
   readonly backupAt: string | null
 }
 
-/** Without a secret, a login shows only that lockstep's own copy of the password works. */
+/**
+ * Adds a note that the applications' password wasn't tried, if the family has no `secret`. A login
+ * then shows only that lockstep's own copy of the password works.
+ */
 export function noteUncheckedAppPassword({ secret }: FamilySettings, notes: Findings): void {
   const message = "lockstep tried its own copy of the password, and not your applications' copy"
   if (secret === undefined) notes.note('NOT_CHECKED', message)

@@ -1,3 +1,5 @@
+// The `dr runbook` command: fills in templates/runbook.md with the facts of lockstep.yaml.
+
 import { readFileSync } from 'node:fs'
 import Mustache from 'mustache'
 import { awsFlags } from '../aws/aws.js'
@@ -43,14 +45,14 @@ type FamilyFacts = Awaited<ReturnType<typeof collectFamilyFacts>>
  * @throws {LockstepError} the error of a source's Region, if no Region lists that family's clusters
  */
 export async function buildRunbook(
-  opened: readonly FamilyContext[],
+  contexts: readonly FamilyContext[],
   options: RunbookOptions,
 ): Promise<string> {
-  const families = await settleAll(opened.map(collectFamilyFacts))
-  const [first] = opened as [FamilyContext]
+  const families = await settleAll(contexts.map(collectFamilyFacts))
+  const [first] = contexts as [FamilyContext]
   const names = families.map(({ family }) => family)
   const flags = ['', ...formatFlags(options.globalFlags)].join(' ')
-  const [loss, ...otherLosses] = regionsByImportance(opened).map((region) =>
+  const [loss, ...otherLosses] = regionsByImportance(contexts).map((region) =>
     describeLoss(region, families, options.isAll),
   )
   const withCmu = families.filter(({ listsKeys }) => !listsKeys).map(({ family }) => family)
@@ -73,16 +75,17 @@ export async function buildRunbook(
     hasCold: families.some(({ hasCold }) => hasCold),
     clusterRows: families.flatMap(({ family, rows }) => rows.map((row) => ({ ...row, family }))),
     roles: distinct(
-      opened.flatMap(({ settings }) =>
+      contexts.flatMap(({ settings }) =>
         localSettingsOf(settings).flatMap(({ roleArn }) => roleArn ?? []),
       ),
     ),
-    adminSecrets: distinct(opened.flatMap(describeAdminSecrets)),
+    adminSecrets: distinct(contexts.flatMap(describeAdminSecrets)),
     secrets: distinct(families.flatMap(({ ownSecrets }) => ownSecrets)),
   }
   return Mustache.render(readFileSync(TEMPLATE, 'utf8'), facts, {}, { escape: escapeFact })
 }
 
+/** Collects the values that the template uses for one family. */
 async function collectFamilyFacts(family: FamilyContext) {
   const { settings } = family
   const { members, regions, users, state } = settings
@@ -117,22 +120,29 @@ async function collectFamilyFacts(family: FamilyContext) {
 
 /** Returns the Regions that a family could fail over from. The first has the most sources. */
 function regionsByImportance(families: readonly FamilyContext[]): RegionName[] {
-  const all = families.map(({ settings }) => settings).filter(({ regions }) => regions.length > 1)
+  const multiRegionFamilies = families
+    .map(({ settings }) => settings)
+    .filter(({ regions }) => regions.length > 1)
   function sourcesIn(region: RegionName): number {
-    return all.filter(({ members }) => members[0].region === region).length
+    return multiRegionFamilies.filter(({ members }) => members[0].region === region).length
   }
-  return distinct(all.flatMap(({ regions }) => regions)).sort((a, b) => sourcesIn(b) - sourcesIn(a))
+  return distinct(multiRegionFamilies.flatMap(({ regions }) => regions)).sort(
+    (a, b) => sourcesIn(b) - sourcesIn(a),
+  )
 }
 
-/** Returns the commands for the loss of one Region: one of each for all families, or for each family. */
+/**
+ * Returns the template's values for the loss of one Region. Its commands use `--all`, or else are
+ * repeated for each family.
+ */
 function describeLoss(lost: RegionName, families: readonly FamilyFacts[], isAll: boolean) {
   const affected = families.filter(({ regions }) => regions.includes(lost) && regions.length > 1)
-  const groups = isAll ? [affected] : affected.map((one) => [one])
+  const groups = isAll ? [affected] : affected.map((facts) => [facts])
   const targets = groups.map((group) => ({
     target: isAll ? '--all' : group[0]?.family,
-    start: distinct(group.flatMap((one) => findLastResort(one, lost) ?? [])).join(','),
+    start: distinct(group.flatMap((facts) => findColdRegionToStart(facts, lost) ?? [])).join(','),
   }))
-  const starting = affected.filter((one) => findLastResort(one, lost) !== undefined)
+  const starting = affected.filter((facts) => findColdRegionToStart(facts, lost) !== undefined)
   return {
     lost,
     targets,
@@ -142,7 +152,7 @@ function describeLoss(lost: RegionName, families: readonly FamilyFacts[], isAll:
 }
 
 /** Returns the cold Region to start, if a family has no running cluster outside the lost Region. */
-function findLastResort(
+function findColdRegionToStart(
   { members, regions }: FamilyFacts,
   lost: RegionName,
 ): RegionName | undefined {
@@ -157,8 +167,9 @@ function distinct<T>(values: readonly T[]): T[] {
 }
 
 /**
- * Keeps a fact within its line, and within its backticks. That is enough, because the template has
- * paths and other free text only in code, where Markdown means nothing else.
+ * Escapes a value so that it stays within its line, and within its backticks. That is enough,
+ * because the template has paths and other free text only in code, where Markdown means nothing
+ * else.
  */
 function escapeFact(fact: unknown): string {
   return printable(String(fact)).replaceAll('`', '\\x60')
@@ -180,7 +191,7 @@ async function listReachableClusters(family: FamilyContext): Promise<[Cluster, .
 /** Returns a row for each cluster, and for each Region that has only backups. */
 function describeClusterRows({ settings }: FamilyContext) {
   return localSettingsOf(settings).map((local) => {
-    const member = settings.members.find((one) => one === local)
+    const member = settings.members.find((cluster) => cluster === local)
     return {
       region: local.region,
       clusterId: member?.clusterId ?? '',
@@ -191,6 +202,7 @@ function describeClusterRows({ settings }: FamilyContext) {
   })
 }
 
+/** Returns each secret that has an admin's password, with the clusters that use it. */
 function describeAdminSecrets({ settings }: FamilyContext) {
   const members = settings.members.filter(
     ({ adminPassword }) => adminPassword.kind === 'secretsmanager',

@@ -48,7 +48,7 @@ describe('logins', () => {
     const revision = world.state(EU)?.revision
     const result = await check(world, { keys: false })
     expect(summary(result)).toEqual(['ready'])
-    expect(works(result)).toEqual([true, true, true])
+    expect(worksByRegion(result)).toEqual([true, true, true])
     expect(world.calls.matching({ name: 'login' })).toHaveLength(targets)
     expect(world.state(EU)?.revision).toBe(revision)
     expect(world.calls.hsmWrites).toEqual([])
@@ -71,7 +71,7 @@ describe('logins', () => {
     await world.change('repair')
     world.hsms.setPassword(USER, OTHER_PASSWORD, EU)
     await check(world)
-    expect(works(await check(world))).toEqual([true, false, true])
+    expect(worksByRegion(await check(world))).toEqual([true, false, true])
     expect(failedLogins(world)).toBe(1)
     world.hsms.setPassword(USER, FIRST_PASSWORD, EU)
     await check(world, { retry: true })
@@ -84,7 +84,7 @@ describe('logins', () => {
   ] as const)("a Region doesn't work after %s on one of its HSMs", async (harm) => {
     const world = await rotatedWorld({ switches: { cliLoginRefusedByOne: 'success' } })
     world.hsms[harm](USER, world.hsms.in(US)[1]?.hsmId)
-    expect(works(await check(world))).toEqual([false, true, true])
+    expect(worksByRegion(await check(world))).toEqual([false, true, true])
   })
 
   test('a check makes no login where another run has the lease', async () => {
@@ -146,7 +146,7 @@ describe('logins', () => {
     world.hsms.lock(ADMIN, EU)
     world.hsms.deleteUser(ADMIN, AP)
     const result = await check(world)
-    expect(works(result)).toEqual([true, true, true])
+    expect(worksByRegion(result)).toEqual([true, true, true])
     expect(result.regions.map(({ state }) => state)).toEqual(['ready', 'not-ready', 'not-ready'])
   })
 
@@ -229,7 +229,7 @@ describe('readiness', () => {
     const result = await check(world)
     expect(summary(result)).toContain(`error ${code} ${EU}`)
     expect(result.regions.map(({ state }) => state)).toEqual(['ready', 'not-ready', 'ready'])
-    expect(works(result)).toEqual([true, isWorking, true])
+    expect(worksByRegion(result)).toEqual([true, isWorking, true])
   })
 
   test("during a pause every Region works, but those that it hasn't reached aren't ready", async () => {
@@ -241,7 +241,7 @@ describe('readiness', () => {
       `error UNFINISHED_CHANGE ${EU}`,
       `error UNFINISHED_CHANGE ${AP}`,
     ])
-    expect(works(result)).toEqual([true, true, true])
+    expect(worksByRegion(result)).toEqual([true, true, true])
   })
 
   test("an admin's secret in another Region is an error, and a prompt is a note", async () => {
@@ -264,7 +264,7 @@ describe('readiness', () => {
       `error SECRET_UNUSABLE ${US}`,
       `error SECRET_UNUSABLE ${EU}`,
     ])
-    expect(result.regions.map(({ works: worksByRegion }) => worksByRegion)).toEqual([true, true])
+    expect(result.regions.map(({ works }) => works)).toEqual([true, true])
   })
 
   test('a replica outside the family is a note', async () => {
@@ -336,7 +336,7 @@ describe('readiness', () => {
     await world.change('rotate')
     const result = await check(world)
     expect(result.regions[0]?.condition).toBe('stopped')
-    expect(works(result)).toEqual([false, true, true])
+    expect(worksByRegion(result)).toEqual([false, true, true])
     expect(result.notChecked[0]).toContain("applications' copy")
   })
 
@@ -562,7 +562,7 @@ describe('the inactive alternating user', () => {
     await check(world, { keys })
     const result = await check(world, { keys })
     expect(summary(result)).toEqual(['not-ready', `error LOGIN_REFUSED ${EU}`])
-    expect(works(result)).toEqual([true, true, true])
+    expect(worksByRegion(result)).toEqual([true, true, true])
     expect(failedLogins(world)).toBe(1)
     expect(commandsIn(result.next)).toEqual(['lockstep rotate start payments'])
     await world.change('rotate')
@@ -724,7 +724,7 @@ function summary({ state, findings }: FamilyCheck): string[] {
   ]
 }
 
-function works({ regions }: FamilyCheck): (boolean | null)[] {
+function worksByRegion({ regions }: FamilyCheck): (boolean | null)[] {
   return regions.map((region) => region.works)
 }
 

@@ -1,6 +1,9 @@
-// The `dr failback` command. It runs one change, whose kind is in kind.ts. That
-// change calls rejoin.ts for the keys and the end of the outage, at the two points in
-// rotation/apply/returning-regions.ts. after-failback.ts chooses the next step.
+// The `dr failback` command. It runs one change, whose parts are in these files:
+//
+// - kind.ts chooses the Regions that get the password.
+// - rejoin.ts copies the keys and ends the outage, and explains why a failback waits for keys.
+// - rotation/apply/returning-regions.ts has the two points at which the change calls rejoin.ts.
+// - after-failback.ts chooses the next step.
 
 import { noteColdClusterCost } from '../../check/check-region.js'
 import { distinctBy } from '../../core/collections.js'
@@ -41,7 +44,9 @@ export interface FailbackResult extends RecoveryResult {
   readonly isOver: boolean
   /** The Regions that this run has brought back. Empty if it has paused. */
   readonly returned: readonly RegionName[]
-  /** Every key that was missing, once for each cluster that lacked it, with what has become of it. */
+  /**
+   * Every key that was missing, once for each cluster that lacked it, with what has become of it.
+   */
   readonly keys: readonly SyncedKey[]
 }
 
@@ -52,8 +57,9 @@ interface FailbackPlan extends Pick<RecoveryResult, 'lost' | 'interrupted'> {
 }
 
 /**
- * Brings the lost Regions back: gives them the password and the keys, starts their applications if it
- * had to stop them, and ends the outage. It leaves a working Region alone that has the traffic.
+ * Brings the lost Regions back: gives them the password and the keys, starts their applications if
+ * it had to stop them, and ends the outage. It doesn't stop a working Region that has the traffic.
+ * If the missing keys can't be copied, it pauses, and the family stays failed over.
  *
  * A dry run can't list the missing keys, because that needs logins. So with `--yes`, keys that were
  * deleted during the outage come back before anyone has seen the list.
@@ -63,20 +69,22 @@ export async function failBack(
   request: FailbackRequest,
 ): Promise<(FailbackResult | FailedResult)[]> {
   const plans = new Map<FamilyContext, FailbackPlan | null>()
-  const joint = await planBatch(families, async (family, skip) => {
+  const batch = await planBatch(families, async (family, skip) => {
     plans.set(family, await planFailback(family, skip, request))
     return plans.get(family)?.plan ?? null
   })
-  const isConfirmed = await confirmBatch(joint, request)
-  const ends = await families.changeEach(async (family) => {
-    const change = await replanAndApply(joint, family, isConfirmed)
-    const planned = plans.get(family)
-    return planned && change ? conclude(planned, change) : notFailedOver(family)
+  const isConfirmed = await confirmBatch(batch, request)
+  const outcomes = await families.changeEach(async (family) => {
+    const change = await replanAndApply(batch, family, isConfirmed)
+    const failbackPlan = plans.get(family)
+    return failbackPlan && change
+      ? concludeFailback(failbackPlan, change)
+      : notFailedOverResult(family)
   })
-  return ends.map(toCommandResult)
+  return outcomes.map(toCommandResult)
 }
 
-/** Returns null if the family isn't failed over. */
+/** Plans one family's failback, or returns null if the family isn't failed over. */
 async function planFailback(
   family: FamilyContext,
   skip: Skip,
@@ -87,7 +95,7 @@ async function planFailback(
   const outage = outageOf(regions)
   if (outage === null) {
     // A Region that couldn't be read may be the only one that knows of an outage.
-    const { error } = computeStatus(family, allRegions).regions.find((one) => one.error) ?? {}
+    const { error } = computeStatus(family, allRegions).regions.find((region) => region.error) ?? {}
     if (error) throw error
     if (skip.regions.length === 0) return null
     const message = `only a Region that you have skipped can know of an outage of ${family.settings.name}`
@@ -115,7 +123,7 @@ async function planFailback(
   return { plan, rejoin, lost: outage.lost, interrupted: interruptedIn(regions) }
 }
 
-function notFailedOver({ settings }: FamilyContext): FailbackResult {
+function notFailedOverResult({ settings }: FamilyContext): FailbackResult {
   return {
     ...unchangedResult(settings.name, 'up-to-date'),
     reason: "it isn't failed over",
@@ -129,7 +137,8 @@ function notFailedOver({ settings }: FamilyContext): FailbackResult {
   }
 }
 
-function conclude(
+/** Builds a family's result from that of its change and of its key syncs. */
+function concludeFailback(
   { plan, rejoin, lost, interrupted }: FailbackPlan,
   change: ChangeResult,
 ): FailbackResult {
@@ -150,7 +159,10 @@ function conclude(
   const next = changed
     ? toStep(adviceAfterFailback(inputsOf(plan), change), plan.family)
     : change.next
-  const findings = [...change.findings, ...(hasEnded ? findingsAfter(plan, rejoin, status) : [])]
+  const findings = [
+    ...change.findings,
+    ...(hasEnded ? findingsAfterFailback(plan, rejoin, status) : []),
+  ]
   return {
     family,
     outcome,
@@ -169,8 +181,11 @@ function conclude(
   }
 }
 
-/** Says what is left for the Regions with the traffic, and what the verdict doesn't rest on. */
-function findingsAfter(
+/**
+ * Returns the findings of a completed failback: which Regions still need work, and what wasn't
+ * checked.
+ */
+function findingsAfterFailback(
   { family, regions }: PlannedChange,
   { syncs }: FailbackRejoin,
   status: Status,

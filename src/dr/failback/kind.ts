@@ -1,5 +1,6 @@
-// The change that `dr failback` makes: a repair of the Regions that have returned, and of those that
-// are cold or down. Any other Region may have all the traffic, and is left alone even if it's behind.
+// The change that `dr failback` makes: a repair of the Regions that have returned, and of those
+// that are cold or down. Any other Region may have all the traffic, and is left alone even if it's
+// behind.
 
 import { LockstepError } from '../../core/errors/errors.js'
 import type { FailbackFlags } from '../../family/next-step/facts.js'
@@ -32,9 +33,9 @@ interface FailbackOptions extends RepairOptions {
 /** Returns the kind of change that ends one outage. */
 export function failbackKind(options: FailbackOptions): ChangeKind {
   const { outage, rejoin, flags } = options
-  const plain = repairKind(options)
+  const repair = repairKind(options)
   return {
-    ...plain,
+    ...repair,
     name: 'failback',
     skipsLost: false,
     retriesStoredOnce: true,
@@ -46,14 +47,14 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
           'another run has just failed over or back',
           familyStep(context),
         )
-      plain.requireReady(context, given)
+      repair.requireReady(context, given)
     },
-    needsNoChange: (context, listed, choice) => isLeftAlone(context, listed, choice, options),
+    needsNoChange: (context, listed, choice) => needsNoChange(context, listed, choice, options),
     remedyForUnusableRegion(context, unusable) {
       const { name, mayBeLost } = unusable
       if (!mayBeLost || !rejoin.returning.includes(name)) return failOverIfLost(context, unusable)
-      const others = context.regions.filter(({ region }) => region.name !== name)
-      return familyStep({ ...context, regions: others })
+      const otherRegions = context.regions.filter(({ region }) => region.name !== name)
+      return familyStep({ ...context, regions: otherRegions })
     },
     // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
     toRepeat: { kind: 'failback', flags },
@@ -61,8 +62,12 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
   }
 }
 
-/** A Region that has returned, or is cold, is left alone only if it needs nothing. */
-function isLeftAlone(
+/**
+ * Tells whether a failback leaves a Region's password as it is. A returning or cold Region must be
+ * up to date for that. Any other Region may have the traffic, so with stages it is changed only if
+ * it is down or has never published a password.
+ */
+function needsNoChange(
   context: ChangeContext,
   listed: ListedRegion,
   choice: DesiredPasswords,
@@ -70,7 +75,8 @@ function isLeftAlone(
 ): boolean {
   const { family } = context
   const { region, clusters } = listed
-  // If a family was never rotated, its secrets' password needs no adoption, unless a person asks for one.
+  // If a family was never rotated, its secrets' password needs no adoption, unless a person asks
+  // for one.
   const history = currentPasswords.length > 0 ? choice.history : storedHistory(context)
   if (hasNoLogin(context, listed)) return false
   const { needsRepair } = CONDITIONS[conditionInChange(context, listed)]

@@ -1,4 +1,16 @@
 // What a failback does besides setting passwords: it copies the keys, and ends the outage.
+//
+// Why a failback waits for keys: AWS doesn't copy keys between clones, so a returning Region lacks
+// every key that applications have created elsewhere during the outage. Its applications could log
+// in, but would fail as soon as they needed such a key. So a failback waits at two points:
+//
+// 1. `beforeStart` keeps the `after-change` hook from starting a returning Region's applications
+//    until that Region has its keys.
+// 2. `finish` keeps the outage open until every running cluster has its keys, since the end of the
+//    outage tells the operator that the traffic can move back.
+//
+// If a key can't be copied, or a person declines, `UnsyncedKeysError` pauses the failback. It
+// doesn't wait for the keys of `--except`, and compares none with `--no-keys` or with CMU.
 
 import { distinctBy } from '../../core/collections.js'
 import { Listing, LockstepError, Message, Quotation } from '../../core/errors/errors.js'
@@ -33,9 +45,9 @@ import type {
 import { regionNames } from '../../rotation/plan/stages.js'
 import { UnsyncedKeysError } from './after-failback.js'
 
-/** What a failback was told about keys. */
+/** The options of `dr failback` that concern keys. */
 export interface FailbackKeyOptions extends Pick<KeySyncScope, 'yes' | 'except'> {
-  /** False for `--no-keys`. */
+  /** Whether to compare and copy keys. It defaults to true, and is false for `--no-keys`. */
   readonly keys?: boolean | undefined
   /**
    * Whether the command has several families, so that a key of `except` may be another family's.
@@ -45,7 +57,7 @@ export interface FailbackKeyOptions extends Pick<KeySyncScope, 'yes' | 'except'>
   confirmKeys(plan: KeySyncResult): Promise<boolean>
 }
 
-/** One family's way back from an outage. */
+/** Copies one family's missing keys during its failback, and then ends its outage. */
 export class FailbackRejoin implements RejoinHandler {
   /** The results of the syncs so far, oldest first. */
   readonly syncs: KeySyncResult[] = []
@@ -56,53 +68,69 @@ export class FailbackRejoin implements RejoinHandler {
     private readonly request: FailbackKeyOptions,
   ) {}
 
+  /** Whether this failback copies the missing keys, if the utility can. */
   get copiesKeys(): boolean {
     return this.request.keys ?? true
   }
 
-  /** If this Region lacks keys, all Regions get theirs now, so that a person is asked only once. */
+  /**
+   * Copies the keys that a returning Region lacks, before `after-change` starts its applications.
+   * If it lacks any, the other Regions get theirs now too, so that a person is asked only once.
+   * @throws {LockstepError} if this Region still lacks keys, so that its applications stay stopped
+   */
   async beforeStart(run: RejoinContext, region: RegionName): Promise<void> {
-    const plan = await this.#plan(run)
+    const plan = await this.#planKeySync(run)
     if (plan && [...plan.missing, ...plan.unshared].some(({ to }) => to.region === region))
-      await this.#sync(plan, [region])
-  }
-
-  async finish(run: RejoinContext): Promise<Finding[]> {
-    const returning = run.regions.filter(({ region }) => this.returning.includes(region.name))
-    const remaining = run.regions.filter((one) => !returning.includes(one))
-    const broken = returning.find(({ clusters, isAccepted }) => clusters.length > 0 && !isAccepted)
-    if (broken)
-      throw new LockstepError(
-        'LOGIN_REFUSED',
-        `no login has shown that ${broken.region.name} works`,
-      )
-    const plan = await this.#plan(run)
-    const { findings = [], error } = plan ? await this.#sync(plan, plan.to) : {}
-    if (error) throw error
-    const coldAgain = this.#findColdAgain(remaining)
-
-    // A returning Region may have an open outage from before, which would hold if this run were
-    // killed.
-    await run.confirmLeases()
-    const { family, caller, request } = run
-    const at = isoTime(family.clock.now())
-    const who = { at, by: new UntrustedText(caller), reason: storedReason(request.reason) }
-    for (const { region } of [...returning, ...remaining]) {
-      await region.state.update((draft) => {
-        endOutage(draft, this.outage, request.skip.regions, who)
-      })
-    }
-    // The sync has chosen its step while the family was still failed over.
-    const left = findings.map((finding) => (finding.needs ? { ...finding, remedy: null } : finding))
-    return [...left, ...coldAgain]
+      await this.#requireKeysCopied(plan, [region])
   }
 
   /**
-   * A Region that was started in this outage may have made keys, which no listing shows once it's
-   * cold. We recognize such a Region by a verified password in its state, so there is no warning if
-   * lockstep has never stored the family's password.
+   * Copies the keys that any running cluster still lacks, and then ends the outage in every Region.
+   * @returns the findings that don't keep the outage open, such as keys made since the plan
+   * @throws {LockstepError} `LOGIN_REFUSED` if no login has shown that a returning Region works, or
+   *   `UnsyncedKeysError` if keys are still missing. The outage then stays open.
    */
-  #findColdAgain(regions: readonly RegionSnapshot[]): Finding[] {
+  async finish(run: RejoinContext): Promise<Finding[]> {
+    const returning = run.regions.filter(({ region }) => this.returning.includes(region.name))
+    const remaining = run.regions.filter((snapshot) => !returning.includes(snapshot))
+    const unverified = returning.find(
+      ({ clusters, isAccepted }) => clusters.length > 0 && !isAccepted,
+    )
+    if (unverified)
+      throw new LockstepError(
+        'LOGIN_REFUSED',
+        `no login has shown that ${unverified.region.name} works`,
+      )
+    const plan = await this.#planKeySync(run)
+    const { findings = [], error } = plan ? await this.#requireKeysCopied(plan, plan.to) : {}
+    if (error) throw error
+    const coldFindings = this.#reportRegionsColdAgain(remaining)
+
+    // The returning Regions are written first. One may have an open outage from before, which would
+    // otherwise take effect again if this run were killed between the writes.
+    await run.confirmLeases()
+    const { family, caller, request } = run
+    const at = isoTime(family.clock.now())
+    const attribution = { at, by: new UntrustedText(caller), reason: storedReason(request.reason) }
+    for (const { region } of [...returning, ...remaining]) {
+      await region.state.update((draft) => {
+        endOutage(draft, this.outage, request.skip.regions, attribution)
+      })
+    }
+    // Drop the step that the sync has chosen, since the family was still failed over then.
+    const keyFindings = findings.map((finding) =>
+      finding.needs ? { ...finding, remedy: null } : finding,
+    )
+    return [...keyFindings, ...coldFindings]
+  }
+
+  /**
+   * Returns a finding for each Region that has run during this outage, and has no HSMs now. It may
+   * have made keys, which no listing shows while it's cold. We recognize such a Region by a
+   * verified password in its state, so there is no finding if lockstep has never stored the
+   * family's password.
+   */
+  #reportRegionsColdAgain(regions: readonly RegionSnapshot[]): Finding[] {
     const findings = new Findings(null)
     for (const { region, clusters } of this.copiesKeys ? regions : []) {
       const { document } = region.state
@@ -120,24 +148,29 @@ export class FailbackRejoin implements RejoinHandler {
     return findings.all
   }
 
-  /** Compares the keys of all running clusters. Null with CMU or `--no-keys`. */
-  async #plan(run: RejoinContext): Promise<KeySyncPlan | null> {
+  /**
+   * Compares the keys of all running clusters, and returns the plan, or null with CMU or
+   * `--no-keys`.
+   */
+  async #planKeySync(run: RejoinContext): Promise<KeySyncPlan | null> {
     const { family, sessions, regions } = run
     const { yes, except, all } = this.request
     if (!this.copiesKeys || !capabilitiesOf(sessions.client.utility).listsKeys) return null
-    const running = regions.filter(({ clusters }) => clusters.length > 0)
-    const unknown = running.find((one) => !hasAllCredentials(family.settings, one.credentials))
-    if (unknown)
+    const runningRegions = regions.filter(({ clusters }) => clusters.length > 0)
+    const regionWithoutPassword = runningRegions.find(
+      (snapshot) => !hasAllCredentials(family.settings, snapshot.credentials),
+    )
+    if (regionWithoutPassword)
       throw new UnsyncedKeysError(
-        `lockstep has no password with which to list the keys of ${unknown.region.name}`,
+        `lockstep has no password with which to list the keys of ${regionWithoutPassword.region.name}`,
       )
-    const names = regionNames(running)
+    const names = regionNames(runningRegions)
     const plan = await planKeySync(
       {
         family,
         skip: run.request.skip,
         skipped: [],
-        withContext: (work) => openClusters(run).then(work),
+        withContext: (work) => openKeySyncContext(run).then(work),
       },
       { from: names, to: names, yes, except },
     )
@@ -149,64 +182,76 @@ export class FailbackRejoin implements RejoinHandler {
    * Copies a plan's keys, and throws unless these Regions have got theirs. Keys that are newer than
    * the plan are only findings, since applications may never stop making them.
    */
-  async #sync(plan: KeySyncPlan, regions: readonly RegionName[]): Promise<KeySyncResult> {
+  async #requireKeysCopied(
+    plan: KeySyncPlan,
+    regions: readonly RegionName[],
+  ): Promise<KeySyncResult> {
     const sync = await confirmAndSync(plan, this.request.confirmKeys)
     this.syncs.push(sync)
     const missing = sync.keys.filter((key) => !isKeySynced(key) && !isExcepted(key, plan.except))
-    const left = missing.filter((key) => regions.includes(key.region))
-    if (left.length === 0) return sync
+    const unsyncedKeys = missing.filter((key) => regions.includes(key.region))
+    if (unsyncedKeys.length === 0) return sync
     if (sync.error) throw sync.error
     if (sync.outcome === 'declined') {
       // Only the person knows which of these keys was the reason, so no step may leave any out.
-      const message = describeLeft('you declined to copy', missing)
+      const message = describeUnsyncedKeys('you declined to copy', missing)
       const instruction = 'If a key was deleted on purpose, add --except with its label.'
       throw new UnsyncedKeysError(message, null).withRemedy({ instruction })
     }
 
-    const reasons = distinctBy(left, ({ reason }) => String(reason)).flatMap(
+    const reasons = distinctBy(unsyncedKeys, ({ reason }) => String(reason)).flatMap(
       ({ result, reason }) => {
         if (reason === null) return []
         return result === 'held-back' ? `That is because ${reason}.` : new Quotation(reason)
       },
     )
-    const references = [...new Set(left.map(({ reference }) => reference))]
+    const references = [...new Set(unsyncedKeys.map(({ reference }) => reference))]
     throw new UnsyncedKeysError(
-      describeLeft("lockstep couldn't copy", left).withDetails(...reasons),
+      describeUnsyncedKeys("lockstep couldn't copy", unsyncedKeys).withDetails(...reasons),
       references,
       plan.missing.some((gap) => references.includes(gap.key.reference) && lacksOwner(plan, gap)),
-    ).withRemedy(remedyFor(plan, left))
+    ).withRemedy(remedyForUnsyncedKeys(plan, unsyncedKeys))
   }
 }
 
-function describeLeft(what: string, keys: readonly SyncedKey[]): Message {
+function describeUnsyncedKeys(what: string, keys: readonly SyncedKey[]): Message {
   const lacking = formatList([...new Set(keys.map(({ region }) => region))])
   const headline = `${what} ${pluralize(keys.length, 'key')} to ${lacking}`
   return new Message(headline, new Listing('Keys', keys.map(formatKey)))
 }
 
 /** Returns what a person must do before another failback could copy these keys, if anything. */
-function remedyFor({ gaps }: KeySyncPlan, left: readonly SyncedKey[]): Step | null {
-  if (left.some(({ result }) => result === 'failed')) return { instruction: CHECK_KEY_USERS }
+function remedyForUnsyncedKeys(
+  { gaps }: KeySyncPlan,
+  unsyncedKeys: readonly SyncedKey[],
+): Step | null {
+  if (unsyncedKeys.some(({ result }) => result === 'failed'))
+    return { instruction: CHECK_KEY_USERS }
   // A key that only `--yes` has held back has no blocker here, and a person can confirm its copy.
   const blocked = gaps.flatMap((gap) => (gap.kind === 'missing' && gap.blocker ? gap.key : []))
-  const isBlocked = left.some((key) => blocked.some(({ reference }) => reference === key.reference))
+  const isBlocked = unsyncedKeys.some((key) =>
+    blocked.some(({ reference }) => reference === key.reference),
+  )
   return isBlocked ? { instruction: COPY_BY_HAND } : null
 }
 
 /** Tells whether a key belongs to one of the family's users that can't log in on both clusters. */
 function lacksOwner({ family, listings }: KeySyncPlan, { key, from, to }: MissingKey): boolean {
-  const listed = listings.filter(({ user }) => isOwnedBy(key, user)).map(({ cluster }) => cluster)
-  const isOwn = family.settings.users.some((user) => isOwnedBy(key, user))
-  return isOwn && !(listed.includes(from) && listed.includes(to))
+  const clustersWithOwner = listings
+    .filter(({ user }) => isOwnedBy(key, user))
+    .map(({ cluster }) => cluster)
+  const isOwnedByFamily = family.settings.users.some((user) => isOwnedBy(key, user))
+  return isOwnedByFamily && !(clustersWithOwner.includes(from) && clustersWithOwner.includes(to))
 }
 
 /**
- * A sync usually keeps out of a run's way. This one uses the run's leases, sessions and passwords.
+ * Returns the context for a key sync within this run. A sync usually stops if a run has a lease,
+ * but this one uses the run's own leases, sessions and passwords.
  */
-async function openClusters(run: RejoinContext): Promise<KeySyncContext> {
+async function openKeySyncContext(run: RejoinContext): Promise<KeySyncContext> {
   const { family, sessions, guard, regions, confirmLeases } = run
   const clusters = regions.flatMap(({ clusters, credentials }) =>
-    clusters.map((one) => withCredentials(family.settings, one, credentials, credentials)),
+    clusters.map((cluster) => withCredentials(family.settings, cluster, credentials, credentials)),
   )
   // The sessions may have been idle during a hook or a question.
   await sessions.closeBroken(clusters, family.clock, 'user')

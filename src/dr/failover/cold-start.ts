@@ -17,12 +17,17 @@ import type { FamilyContext } from '../../family/context/family.js'
 import type { ClusterSettings } from '../../family/settings/settings.js'
 
 const MINUTE_MS = 60_000
-/** In two public measurements, an HSM took 313 and 342 seconds. */
+/**
+ * How long AWS usually takes to create an HSM. In two public measurements, an HSM took 313 and 342
+ * seconds.
+ */
 export const USUAL_HSM_CREATION_MS = 6 * MINUTE_MS
-const LONGEST_MS = 30 * MINUTE_MS
+const HSM_CREATION_TIMEOUT_MS = 30 * MINUTE_MS
 const POLL_MS = 2_000
 
-/** How long a killed run's `CreateHsm` may take to show: 10 s for a request, and 5 s for the list. */
+/**
+ * How long a killed run's `CreateHsm` may take to show: 10 s for a request, and 5 s for the list.
+ */
 const LATE_REQUEST_MS = 15_000
 
 /** How the start of a cluster has ended. */
@@ -31,7 +36,7 @@ export interface ClusterStartResult {
   cluster: Cluster | null
   /** Whether a `CreateHsm` was sent. It may have taken effect even if it has failed. */
   hasSent: boolean
-  /** Set if AWS has refused an HSM, if one wasn't ACTIVE in time, or after a signal. */
+  /** The error if AWS has refused an HSM, if one wasn't ACTIVE in time, or after a signal. */
   error: LockstepError | null
 }
 
@@ -43,47 +48,51 @@ export async function startCluster(
   family: FamilyContext,
   member: ClusterSettings,
 ): Promise<ClusterStartResult> {
-  const start: ClusterStartResult = { cluster: null, hasSent: false, error: null }
-  start.error = (await catchExpected(createHsms(family, member, start))) ?? null
-  return start
+  const result: ClusterStartResult = { cluster: null, hasSent: false, error: null }
+  result.error = (await catchExpected(createHsms(family, member, result))) ?? null
+  return result
 }
 
 async function createHsms(
   family: FamilyContext,
   member: ClusterSettings,
-  start: ClusterStartResult,
+  result: ClusterStartResult,
 ): Promise<void> {
   const { clock, io } = family
   const startedAt = clock.now()
-  let cluster = await awaitHsms(family, member, start)
+  let cluster = await waitForHsms(family, member, result)
   // An earlier run has created the first HSM, and may have been killed as it asked for the second.
   if (cluster.hsms.length === 1) {
     const what = 'AWS to list any HSM that an earlier run has asked for'
     await waitFor(family, { what, limitMs: startedAt + LATE_REQUEST_MS - clock.now() })
-    cluster = await awaitHsms(family, member, start)
+    cluster = await waitForHsms(family, member, result)
   }
   // The count never goes down, so a list that lacks an HSM can't lead to a third.
   let count = cluster.hsms.length
   while (count < DESIRED_HSMS) {
     throwIfInterrupted(io.signal)
-    const zone = freeZone(cluster)
-    start.hasSent = true
+    const zone = chooseZone(cluster)
+    result.hasSent = true
     const hsmId = await family.uninterrupted(() => createHsm(family, member, zone))
-    cluster = await awaitHsms(family, member, start, hsmId)
+    cluster = await waitForHsms(family, member, result, hsmId)
     count = Math.max(count + 1, cluster.hsms.length)
   }
-  const [broken] = inactiveHsms(cluster, Skip.NOTHING)
-  if (broken && activeHsms(cluster).length < DESIRED_HSMS) throw inactiveHsmError(cluster, broken)
+  const [inactiveHsm] = inactiveHsms(cluster, Skip.NOTHING)
+  if (inactiveHsm && activeHsms(cluster).length < DESIRED_HSMS)
+    throw inactiveHsmError(cluster, inactiveHsm)
 }
 
-/** Returns a zone in which the cluster has no HSM yet, if it has such a zone. */
-function freeZone({ zones = [], hsms, ...cluster }: Cluster): string {
+/** Returns a zone in which the cluster has no HSM yet, or else its first zone. */
+function chooseZone({ zones = [], hsms, ...cluster }: Cluster): string {
   const free = zones.find((zone) => !hsms.some((hsm) => hsm.availabilityZone === zone)) ?? zones[0]
   if (free !== undefined) return free
   throw new LockstepError('CLUSTER_UNUSABLE', `AWS lists no subnet for ${formatCluster(cluster)}`)
 }
 
-/** `CreateHsm` has no idempotency token, so each repetition would make another HSM. */
+/**
+ * Sends one `CreateHsm`, and returns the new HSM's ID. It never retries, because that call has no
+ * idempotency token, so each repetition would make another HSM.
+ */
 async function createHsm(
   family: FamilyContext,
   member: ClusterSettings,
@@ -108,39 +117,42 @@ async function createHsm(
 }
 
 /**
- * Waits until AWS is creating nothing in a cluster. A change of users would miss an HSM that is still
- * joining, and AWS's own template creates only one HSM at a time.
- * @param created an HSM to wait for, although AWS may not list it at first
+ * Waits until AWS is creating nothing in a cluster. A change of users would miss an HSM that is
+ * still joining, and AWS's own template creates only one HSM at a time.
+ * @param newHsmId an HSM to wait for, although AWS may not list it at first
  */
-async function awaitHsms(
+async function waitForHsms(
   family: FamilyContext,
   member: ClusterSettings,
-  start: ClusterStartResult,
-  created?: HsmId,
+  result: ClusterStartResult,
+  newHsmId?: HsmId,
 ): Promise<Cluster> {
-  async function look(): Promise<boolean> {
+  async function poll(): Promise<boolean> {
     const clusters = await family.listClusters(member.region)
-    start.cluster = clusters.find(({ clusterId }) => clusterId === member.clusterId) as Cluster
-    return isSettled(start.cluster, created)
+    result.cluster = clusters.find(({ clusterId }) => clusterId === member.clusterId) as Cluster
+    return isSettled(result.cluster, newHsmId)
   }
 
   const hasEnded =
-    (created === undefined && (await look())) ||
+    (newHsmId === undefined && (await poll())) ||
     (await waitFor(family, {
-      what: `${created ?? 'AWS to finish its work'} in ${member.region}`,
-      limitMs: LONGEST_MS,
+      what: `${newHsmId ?? 'AWS to finish its work'} in ${member.region}`,
+      limitMs: HSM_CREATION_TIMEOUT_MS,
       usualMs: USUAL_HSM_CREATION_MS,
       pollMs: POLL_MS,
       // An error doesn't end the wait, since the HSM starts whether or not this host can ask.
-      isOver: async () => (await catchExpected(look())) === true,
+      isOver: async () => (await catchExpected(poll())) === true,
     }))
-  if (hasEnded) return start.cluster as Cluster
-  const headline = `the new HSM in ${formatCluster(member)} isn't ACTIVE after ${formatDuration(LONGEST_MS)}`
+  if (hasEnded) return result.cluster as Cluster
+  const headline = `the new HSM in ${formatCluster(member)} isn't ACTIVE after ${formatDuration(HSM_CREATION_TIMEOUT_MS)}`
   throw new LockstepError('CLUSTER_UNUSABLE', new Message(headline, 'AWS may still finish it.'))
 }
 
-function isSettled({ state, hsms }: Cluster, created: HsmId | undefined): boolean {
-  const isListed = created === undefined || hsms.some(({ hsmId }) => hsmId === created)
+/**
+ * Tells whether AWS lists the new HSM, if there is one, and has no work in progress in the cluster.
+ */
+function isSettled({ state, hsms }: Cluster, newHsmId: HsmId | undefined): boolean {
+  const isListed = newHsmId === undefined || hsms.some(({ hsmId }) => hsmId === newHsmId)
   const states = [state, ...hsms.map((hsm) => hsm.state)]
-  return isListed && !states.some((one) => one.endsWith('_IN_PROGRESS'))
+  return isListed && !states.some((name) => name.endsWith('_IN_PROGRESS'))
 }

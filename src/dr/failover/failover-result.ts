@@ -39,8 +39,8 @@ export interface FailoverResult extends RecoveryResult {
 }
 
 /**
- * If a family has only cold Regions left, and none was to be started, returns the best one to start:
- * one with a cluster and a backup, if there is such a one.
+ * Returns the Region to suggest for `--start`, if a family has only cold Regions left and none was
+ * to be started. The Region must have a backup, and one that also has a cluster is preferred.
  */
 export function findRegionToStart({ regions, toStart }: FamilyFailover): RegionName | undefined {
   if (toStart.length > 0 || !regions.every(({ hsms }) => hsms === 0)) return undefined
@@ -48,7 +48,11 @@ export function findRegionToStart({ regions, toStart }: FamilyFailover): RegionN
   return (withBackup.find(({ create }) => create.length === 0) ?? withBackup[0])?.region
 }
 
-/** @param suggested what `findRegionToStart` has returned for all families, so one step starts all */
+/**
+ * Returns the result of one family's failover, with its outcome, findings and next step.
+ * @param suggested what `findRegionToStart` has returned for all families, so that one step starts
+ *   all of those Regions
+ */
 export function concludeFailover(
   run: FamilyFailover,
   suggested: readonly RegionName[],
@@ -56,10 +60,10 @@ export function concludeFailover(
   const { family, skip, checked, regions, toStart, started, repairs, interrupted } = run
   const candidates = [...toStart, findRegionToStart(run)]
   const needsCluster = regions.some(
-    (one) => candidates.includes(one.region) && one.create.length > 0,
+    (remaining) => candidates.includes(remaining.region) && remaining.create.length > 0,
   )
-  const changed = repairs.some((one) => one.changed) || started.some(({ hasSent }) => hasSent)
-  const change = repairs.findLast((one) => 'status' in one) ?? null
+  const changed = repairs.some((repair) => repair.changed) || started.some(({ hasSent }) => hasSent)
+  const change = repairs.findLast((repair) => 'status' in repair) ?? null
   const failover = {
     family: family.settings.name,
     outcome: outcomeOf(run, changed, needsCluster),
@@ -69,9 +73,9 @@ export function concludeFailover(
     interrupted,
     regions,
     needsCluster,
-    holdsJobs: isRecorded(checked) && family.settings.everyMs !== undefined,
+    holdsJobs: isOutageRecorded(checked) && family.settings.everyMs !== undefined,
     isDryRun: run.request.dryRun === true,
-    findings: [...sortBySeverity(mergeFindings([...repairs, ...regions])), ...notesOn(run)],
+    findings: [...sortBySeverity(mergeFindings([...repairs, ...regions])), ...failoverNotes(run)],
     change,
     delivery: change?.delivery,
   }
@@ -89,20 +93,24 @@ function outcomeOf(
   changed: boolean,
   needsCluster: boolean,
 ): FailoverResult['outcome'] {
-  const unfinished = repairs.find((one) => one.error !== null || !one.changed)?.outcome
+  const unfinishedOutcome = repairs.find(
+    (repair) => repair.error !== null || !repair.changed,
+  )?.outcome
   const isInterrupted = started.some(({ error }) => error?.code === 'INTERRUPTED')
-  if (unfinished === 'paused' || isInterrupted) return 'paused'
-  if (unfinished !== undefined) return changed ? 'partial' : unfinished
+  if (unfinishedOutcome === 'paused' || isInterrupted) return 'paused'
+  if (unfinishedOutcome !== undefined) return changed ? 'partial' : unfinishedOutcome
   if (starts.length > started.length) return request.dryRun ? 'planned' : 'declined'
   if (needsCluster || started.some(({ error }) => error)) return 'partial'
   if (repairs.some(({ findings }) => findings.length > 0)) return 'partial'
-  const running = checked.filter(({ hsmCount }) => hsmCount !== 0)
-  const allWork = running.length > 0 && running.every((one) => checkedCondition(one) === 'works')
+  const runningRegions = checked.filter(({ hsmCount }) => hsmCount !== 0)
+  const allWork =
+    runningRegions.length > 0 &&
+    runningRegions.every((health) => checkedCondition(health) === 'works')
   return allWork && (repairs.length === 0 || !checked.some(needsRepair)) ? 'done' : 'partial'
 }
 
-/** Says what the verdict doesn't rest on, and what follows from the failover. */
-function notesOn({ family, skip, request, checked, regions }: FamilyFailover): Finding[] {
+/** Returns the notes on what the failover hasn't checked, or couldn't record. */
+function failoverNotes({ family, skip, request, checked, regions }: FamilyFailover): Finding[] {
   const { settings } = family
   const notes = new Findings(null)
   if (regions.some(({ works }) => works)) {
@@ -117,7 +125,7 @@ function notesOn({ family, skip, request, checked, regions }: FamilyFailover): F
     if (findings.some(({ code }) => code === 'STARTED'))
       notes.note('NOT_CHECKED', `Other users and admins in ${region} have the backup's passwords`)
   }
-  if (skip.lost.length > 0 && !request.dryRun && !isRecorded(checked))
+  if (skip.lost.length > 0 && !request.dryRun && !isOutageRecorded(checked))
     notes.note(
       'FAILED_OVER',
       "lockstep couldn't record the failover, so scheduled jobs aren't held",
@@ -125,32 +133,33 @@ function notesOn({ family, skip, request, checked, regions }: FamilyFailover): F
   return notes.all
 }
 
-function isRecorded(checked: readonly RegionHealth[]): boolean {
+function isOutageRecorded(checked: readonly RegionHealth[]): boolean {
   return outageOf([...readableRegionsByName(checked).values()]) !== null
 }
 
-/** Collects what the choice of the next step goes by. */
+/** Collects the facts from which the next step is chosen. */
 function stepFacts(
   run: FamilyFailover,
   { outcome, error, findings, change, needsCluster }: Omit<FailoverResult, 'next'>,
   suggested: readonly RegionName[],
 ): RunFacts {
   const { skip, request, checked } = run
-  const broken = checked.filter(needsRepair)
+  const brokenRegions = checked.filter(needsRepair)
   // A repair that has ended leaves a Region broken if its state has no password to set.
   const wasLeftAlone =
     change?.outcome === 'partial' &&
-    broken.some(
-      (one) =>
-        checkedCondition(one) === 'stopped' || one.region?.state.document.generations.length === 0,
+    brokenRegions.some(
+      (health) =>
+        checkedCondition(health) === 'stopped' ||
+        health.region?.state.document.generations.length === 0,
     )
   const remedy = (error ?? needingManualFix(findings)[0])?.remedy ?? null
   const instruction =
     'If one Region is in the way, add --skip with its name to repair the others first.'
-  const canSkip = error !== null && broken.length > 1
-  const added = findRegionToStart(run) ? suggested : []
+  const canSkip = error !== null && brokenRegions.length > 1
+  const addedRegions = findRegionToStart(run) ? suggested : []
   const isUnstarted = run.starts.length > run.started.length
-  const start = [...new Set([...(request.start ?? []), ...added])]
+  const start = [...new Set([...(request.start ?? []), ...addedRegions])]
   return {
     seen: observationsOfChecks(checked),
     needs: needsOf(findings),
@@ -160,7 +169,7 @@ function stepFacts(
       lacksPassword:
         error === null &&
         (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
-      startable: needsCluster ? [] : [...added, ...(isUnstarted ? run.toStart : [])],
+      startable: needsCluster ? [] : [...addedRegions, ...(isUnstarted ? run.toStart : [])],
       rerunFlags: { lost: [...new Set([...request.lost, ...skip.lost])], start, skip: skip.names },
     },
   }

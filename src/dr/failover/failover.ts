@@ -1,5 +1,5 @@
-// The `dr failover` command: records the outage, checks the Regions that aren't lost, repairs them if
-// needed, and starts cold ones if a person asks for that.
+// The `dr failover` command: records the outage, checks the Regions that aren't lost, repairs them
+// if needed, and starts cold ones if a person asks for that.
 
 import { getOrCreate } from '../../core/collections.js'
 import { LockstepError, settleAll, withoutErrors } from '../../core/errors/errors.js'
@@ -27,42 +27,44 @@ export async function failOver(
 ): Promise<(FailoverResult | FailedResult)[]> {
   requireStartable(families, request.start ?? [])
   // Check all families first, so that repairing one can't delay the news that another works.
-  const checked = await families.readEach(async (family, skip) =>
+  const outcomes = await families.readEach(async (family, skip) =>
     FamilyFailover.check(family, await withLostRegions(family, skip, request), request),
   )
-  const runs = withoutErrors(checked.map(({ result }) => result))
+  const runs = withoutErrors(outcomes.map(({ result }) => result))
   const isAnyLost = request.lost.length > 0 || runs.some(({ skip }) => skip.lost.length > 0)
-  if (!isAnyLost && runs.length === checked.length) throw nothingLostError()
+  if (!isAnyLost && runs.length === outcomes.length) throw nothingLostError()
   function runOf(family: FamilyContext): FamilyFailover | undefined {
     return runs.find((run) => run.family === family)
   }
 
-  const joint = await planBatch(families, async (family) => runOf(family)?.planRepair() ?? null)
+  const batch = await planBatch(families, async (family) => runOf(family)?.planRepair() ?? null)
   const starts = runs.flatMap((run) => run.starts)
   const isConfirmed =
-    joint.summaries.length + starts.length > 0 &&
-    (await request.confirm(joint.summaries, starts)) &&
+    batch.summaries.length + starts.length > 0 &&
+    (await request.confirm(batch.summaries, starts)) &&
     !request.dryRun
-  await families.changeEach(async (family) => runOf(family)?.repair(joint, isConfirmed))
+  await families.changeEach(async (family) => runOf(family)?.repair(batch, isConfirmed))
   if (isConfirmed) {
     // All clusters start at once, and each only once, however many families share it.
-    const begun = new Map<string, Promise<ClusterStartResult>>()
+    const startsByCluster = new Map<string, Promise<ClusterStartResult>>()
     for (const run of runs)
       run.beginStart((cluster) =>
-        getOrCreate(begun, cluster.clusterId, () => startCluster(run.family, cluster)),
+        getOrCreate(startsByCluster, cluster.clusterId, () => startCluster(run.family, cluster)),
       )
     await families.changeEach(async (family) => runOf(family)?.finishStart())
   }
 
   // Listing the backups can take long, so it comes after the logins and the repairs.
-  await settleAll(runs.map((run) => run.end()))
+  await settleAll(runs.map((run) => run.summarize()))
   const toStart = [...new Set(runs.flatMap((run) => findRegionToStart(run) ?? []))]
-  return checked
+  return outcomes
     .map(toCommandResult)
     .map((run) => (run instanceof FailedResult ? run : concludeFailover(run, toStart)))
 }
 
-/** Adds a family's lost Regions to its `skip`: those of `--lost`, or else those that it remembers. */
+/**
+ * Adds a family's lost Regions to its `skip`: those of `--lost`, or else those that it remembers.
+ */
 async function withLostRegions(
   family: FamilyContext,
   skip: Skip,
@@ -70,8 +72,8 @@ async function withLostRegions(
 ): Promise<Skip> {
   family.states.allowForeign()
   family.admins?.states.allowForeign()
-  const named = family.settings.regions.filter((region) => request.lost.includes(region))
-  const lost = named.length > 0 ? named : (await readFamily(family, skip)).skip.lost
+  const namedRegions = family.settings.regions.filter((region) => request.lost.includes(region))
+  const lost = namedRegions.length > 0 ? namedRegions : (await readFamily(family, skip)).skip.lost
   if (lost.length === 0 && request.lost.length === 0 && !request.all) throw nothingLostError()
   const toStart = lost.find((region) => request.start?.includes(region))
   if (toStart)

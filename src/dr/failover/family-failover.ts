@@ -44,45 +44,50 @@ import { chooseRegionsToStart, planStart, type StartPlan } from './start-plan.js
 /** What `dr failover` was asked to do. `retry` and `takeOver` matter only for a repair. */
 export interface FailoverRequest extends ChangeRequest {
   /**
-   * The Regions that the operator declares lost. lockstep never calls them. A family that has none of
-   * them keeps those of its last failover.
+   * The Regions that the operator declares lost. lockstep never calls them. A family that has none
+   * of them keeps those of its last failover.
    */
   readonly lost: readonly RegionName[]
   /** The cold Regions to start. */
   readonly start?: readonly RegionName[]
   /** Whether `--all` was given, so that only families without another Region start a cold one. */
   readonly all?: boolean
-  /** The answer also holds for setting the password on each cluster of `starts`. */
+  /**
+   * Shows the plans, and returns whether to apply them. The answer also covers setting the password
+   * on each cluster of `starts`.
+   */
   confirm(plans: readonly PlanSummary[], starts?: readonly StartPlan[]): Promise<boolean>
   /**
-   * Called for each Region as soon as it has been checked, before anything is repaired. If the run
-   * starts a cold Region, which takes long, it's called again for each Region that works after that.
+   * Reports a Region as soon as it has been checked, before anything is repaired. If the run starts
+   * a cold Region, which takes long, it's called again for each Region that works after that.
    */
   onRegion?(region: RemainingRegion, family: string): void
 }
 
 /**
- * One family's failover, with all that it has seen and done. Only `check` throws. The other steps keep
- * their errors for `concludeFailover`.
+ * One family's failover, with all that it has seen and done. Only `check` throws. The other steps
+ * keep their errors for `concludeFailover`.
  */
 export class FamilyFailover {
+  /** The kind of change that the first check has found unfinished, if any. */
   readonly interrupted: ChangingKind | null
   /** The Regions that `--start` applies to in this family. */
   readonly toStart: readonly RegionName[]
+  /** The plan for each cold cluster to start. */
   readonly starts: StartPlan[] = []
   /** The repair of the Regions with HSMs, and then that of the started ones, as far as they ran. */
   readonly repairs: (ChangeResult | FailedResult)[] = []
-  /** How each of `starts` has ended. Empty before `end`, and if they weren't confirmed. */
+  /** How each of `starts` has ended. Empty before `summarize`, and if they weren't confirmed. */
   started: readonly ClusterStartResult[] = []
-  /** Empty before `end`. */
+  /** The result for each remaining Region. Empty before `summarize`. */
   regions: readonly RemainingRegion[] = []
-  #starting: Promise<ClusterStartResult[]> = Promise.resolve([])
-  /** Each Region's backups are listed once, since starting a cluster makes a new one. */
+  #pendingStarts: Promise<ClusterStartResult[]> = Promise.resolve([])
+  /** Each Region's backups. They are listed only once, since starting a cluster makes a new one. */
   readonly #backups = new Map<RegionName, Promise<RestorePoint[]>>()
 
   /**
-   * Records the outage in every remaining Region and checks it, and then plans the start of the cold
-   * ones that were asked for.
+   * Records the outage in every remaining Region and checks it, and then plans the start of the
+   * cold ones that were asked for.
    * @throws {LockstepError} `USAGE` if no Region is left, or `INTERRUPTED`
    */
   static async check(
@@ -93,12 +98,12 @@ export class FamilyFailover {
     const { lost } = skip
     const outage = { lost, at: isoTime(family.clock.now()), reason: storedReason(request.reason) }
     const isRecorded = lost.length > 0 && !request.dryRun
-    // With `--retry`, the repair makes the one more try.
+    // With `--retry`, the repair tries a refused password again, so this check doesn't.
     const retry = isRecorded && !request.retry ? 'stored-once' : false
     const checked = await settleAll(
       includedRegions(family.settings, skip).map(async (name) => {
-        const found = isRecorded ? await recordOutage(family, name, outage) : {}
-        const health = await checkRemainingRegion(family, name, { ...found, retry, skip })
+        const recordResult = isRecorded ? await recordOutage(family, name, outage) : {}
+        const health = await checkRemainingRegion(family, name, { ...recordResult, retry, skip })
         throwIfInterrupted(family.io.signal)
         request.onRegion?.(summarizeRegion(health), family.settings.name)
         return health
@@ -109,7 +114,7 @@ export class FamilyFailover {
       family.io.report({ type: 'warning', message })
     const run = new FamilyFailover(family, skip, request, checked)
     for (const health of checked.filter(({ name }) => run.toStart.includes(name)))
-      run.starts.push(...(await planStart(health, await run.#backupsOf(health))))
+      run.starts.push(...(await planStart(health, await run.#listBackups(health))))
     return run
   }
 
@@ -128,84 +133,96 @@ export class FamilyFailover {
   async planRepair(): Promise<PlannedChange | null> {
     // Don't repair a family that has lost no Region: it may be in the middle of a healthy rotation.
     if (this.skip.lost.length === 0) return null
-    const broken = this.checked.filter(
+    const brokenRegions = this.checked.filter(
       (health) => needsRepair(health) && !this.#isHalfStarted(health),
     )
-    if (broken.length === 0) return null
-    return planChange(this.family, failoverKind(), { ...this.request, skip: this.#allBut(broken) })
+    if (brokenRegions.length === 0) return null
+    return planChange(this.family, failoverKind(), {
+      ...this.request,
+      skip: this.#skipAllExcept(brokenRegions),
+    })
   }
 
   /** Applies the plan of `planRepair`, and checks again. */
-  async repair(joint: BatchPlan, isConfirmed: boolean): Promise<void> {
-    const result = await catchExpected(replanAndApply(joint, this.family, isConfirmed))
+  async repair(batch: BatchPlan, isConfirmed: boolean): Promise<void> {
+    const result = await catchExpected(replanAndApply(batch, this.family, isConfirmed))
     if (result === null) return
     const { changed, error } = this.#addRepair(result)
     if (!changed && error === null) return
     // Don't check a Region again if it neither worked nor needed a repair. If it didn't answer, the
     // run would only wait for the same timeouts again.
     await this.#checkAgain(
-      this.checked.filter((one) => (works(one) || needsRepair(one)) && !this.#isHalfStarted(one)),
+      this.checked.filter(
+        (health) => (works(health) || needsRepair(health)) && !this.#isHalfStarted(health),
+      ),
       this.skip,
-      createdUsers(joint.byFamily.get(this.family)),
+      listingsOfCreatedUsers(batch.byFamily.get(this.family)),
     )
   }
 
   /** Begins to create the HSMs of `starts`, and doesn't wait for them. */
   beginStart(start: (cluster: ClusterSettings) => Promise<ClusterStartResult>): void {
-    this.#starting = Promise.all(this.starts.map(({ cluster }) => start(cluster)))
+    this.#pendingStarts = Promise.all(this.starts.map(({ cluster }) => start(cluster)))
   }
 
   /** Waits for the new HSMs, and sets the password on those that are ACTIVE by then. */
   async finishStart(): Promise<void> {
     const { family, request } = this
-    const ends = await this.#starting
+    const startResults = await this.#pendingStarts
     const mayStopWorking = this.checked.some(
-      (one) => works(one) && this.#isStarting(one) && one.clusters?.length !== 1,
+      (health) => works(health) && this.#isStarting(health) && health.clusters?.length !== 1,
     )
     // An earlier login says nothing about the new HSMs, and a signal may prevent another one.
-    if (ends.some(({ hasSent }) => hasSent))
-      this.checked = this.checked.map((one) =>
-        works(one) && this.#isStarting(one) ? { ...one, probe: undefined, workedAt: null } : one,
+    if (startResults.some(({ hasSent }) => hasSent))
+      this.checked = this.checked.map((health) =>
+        works(health) && this.#isStarting(health)
+          ? { ...health, probe: undefined, workedAt: null }
+          : health,
       )
-    if (ends.length === 0 || family.io.signal.aborted) return
-    const running = ends.flatMap(({ cluster }) =>
+    if (startResults.length === 0 || family.io.signal.aborted) return
+    const runningClusters = startResults.flatMap(({ cluster }) =>
       cluster && activeHsms(cluster).length > 0 ? cluster : [],
     )
-    const late = running.flatMap((cluster) => inactiveHsms(cluster, this.skip))
-    const withoutLate = new Skip(
+    const lateHsms = runningClusters.flatMap((cluster) => inactiveHsms(cluster, this.skip))
+    const skipLateHsms = new Skip(
       [],
-      late.map(({ hsmId }) => hsmId),
+      lateHsms.map(({ hsmId }) => hsmId),
     )
-    const starting = this.checked.filter((health) => this.#isStarting(health))
-    const ready = starting.filter(({ name }) => running.some(({ region }) => region === name))
+    const startingRegions = this.checked.filter((health) => this.#isStarting(health))
+    const readyRegions = startingRegions.filter(({ name }) =>
+      runningClusters.some(({ region }) => region === name),
+    )
     const created: KeyListing[] = []
-    if (ready.length > 0) {
-      const kind = failoverKind(ready.map(({ name }) => name))
-      const skip = Skip.combine([this.#allBut(ready), withoutLate])
+    if (readyRegions.length > 0) {
+      const kind = failoverKind(readyRegions.map(({ name }) => name))
+      const skip = Skip.combine([this.#skipAllExcept(readyRegions), skipLateHsms])
       const plan = planChange(family, kind, { ...request, skip })
-      this.#addRepair(await catchExpected(plan.then((one) => applyAfterStart(one, mayStopWorking))))
-      created.push(...createdUsers(await catchExpected(plan)))
+      this.#addRepair(
+        await catchExpected(plan.then((change) => applyAfterStart(change, mayStopWorking))),
+      )
+      created.push(...listingsOfCreatedUsers(await catchExpected(plan)))
     }
-    await this.#checkAgain(starting, Skip.combine([this.skip, withoutLate]), created)
+    await this.#checkAgain(startingRegions, Skip.combine([this.skip, skipLateHsms]), created)
   }
 
   /** Lists the Regions' backups, and sums up each Region. */
-  async end(): Promise<void> {
-    this.started = await this.#starting
+  async summarize(): Promise<void> {
+    this.started = await this.#pendingStarts
     const restored = this.starts.filter(({ restores }) => restores && this.started.length > 0)
     const regions = this.checked.map(async (health) => {
       const isRestored = restored.some(({ cluster }) => cluster.region === health.name)
-      return summarizeRegion(health, await this.#backupsOf(health), isRestored)
+      return summarizeRegion(health, await this.#listBackups(health), isRestored)
     })
     this.regions = await settleAll(regions)
   }
 
   #addRepair(result: ChangeResult | LockstepError): CommandResult {
-    const ending = toCommandResult({ family: this.family.settings.name, result })
-    this.repairs.push(ending)
-    return ending
+    const repair = toCommandResult({ family: this.family.settings.name, result })
+    this.repairs.push(repair)
+    return repair
   }
 
+  /** Checks the outdated Regions again, and keeps the time at which each was first seen to work. */
   async #checkAgain(
     outdated: readonly TimedRegionHealth[],
     skip: Skip,
@@ -224,12 +241,16 @@ export class FamilyFailover {
     this.checked = await settleAll(latest)
   }
 
-  /** Skips the Regions that a repair isn't for, so that an error there can't keep another stopped. */
-  #allBut(needy: readonly TimedRegionHealth[]): Skip {
-    // A repair merges its Regions' histories, so a state of other clusters waits for a run of its own.
-    const own = needy.filter(({ name }) => !this.family.states.isForeign(name))
-    const repaired = own.length > 0 ? own : needy
-    const others = this.checked.filter((health) => !repaired.includes(health))
+  /**
+   * Returns a `Skip` of the Regions that a repair isn't for, so that an error in one of those can't
+   * keep another Region stopped.
+   */
+  #skipAllExcept(candidates: readonly TimedRegionHealth[]): Skip {
+    // A repair merges its Regions' histories, so a Region whose state belongs to other clusters is
+    // left for a separate run.
+    const withOwnState = candidates.filter(({ name }) => !this.family.states.isForeign(name))
+    const toRepair = withOwnState.length > 0 ? withOwnState : candidates
+    const others = this.checked.filter((health) => !toRepair.includes(health))
     return this.skip.withRegions(others.map(({ name }) => name))
   }
 
@@ -237,15 +258,18 @@ export class FamilyFailover {
     return this.starts.some(({ cluster }) => cluster.region === name)
   }
 
-  /** A cluster that an earlier run has begun to start is repaired once it has all its HSMs. */
+  /**
+   * Tells whether an earlier run has begun to start a cluster in this Region. Such a cluster is
+   * repaired only once it has all its HSMs.
+   */
   #isHalfStarted({ clusters }: TimedRegionHealth): boolean {
     const withHsms = clusters?.filter(({ hsms }) => hsms.length > 0) ?? []
     return this.starts.some(({ cluster }) =>
-      withHsms.some((one) => one.clusterId === cluster.clusterId),
+      withHsms.some((listed) => listed.clusterId === cluster.clusterId),
     )
   }
 
-  #backupsOf(health: TimedRegionHealth): Promise<RestorePoint[]> {
+  #listBackups(health: TimedRegionHealth): Promise<RestorePoint[]> {
     return getOrCreate(this.#backups, health.name, () => checkBackups(health))
   }
 }
@@ -255,14 +279,15 @@ export class FamilyFailover {
  * list keys, so this is its only sign that a started cluster has none. A later command finds the
  * user there, and notices nothing.
  */
-function createdUsers(plan: PlannedChange | LockstepError | undefined): KeyListing[] {
+function listingsOfCreatedUsers(plan: PlannedChange | LockstepError | undefined): KeyListing[] {
   if (plan === undefined || plan instanceof LockstepError) return []
   return plan.regions.flatMap(({ clusters, listings, expected }) =>
     clusters.flatMap((cluster) => {
-      const own = listings.filter((listing) => listing.cluster === cluster)
+      const clusterListings = listings.filter((listing) => listing.cluster === cluster)
       return expected
         .filter(
-          ({ user }) => user.type === 'CU' && own.every(({ users }) => lacksUser(users, user)),
+          ({ user }) =>
+            user.type === 'CU' && clusterListings.every(({ users }) => lacksUser(users, user)),
         )
         .map(({ user }) => ({ user, cluster, isInactive: false, keys: [] }))
     }),
@@ -274,9 +299,9 @@ function works(health: TimedRegionHealth): boolean {
 }
 
 /**
- * The plan of a start has said that it sets the password. A person is asked again if that takes more:
- * creating a user, which a note says, taking over from a run, or stopping a Region whose other cluster
- * works.
+ * The plan of a start has said that it sets the password. A person is asked again if that takes
+ * more: creating a user, which a note says, taking over from a run, or stopping a Region whose
+ * other cluster works.
  *
  * A failover gets here even if another run has taken over while it waited for its HSMs. With
  * `--yes`, it then takes over in turn, so only one failover should run at a time.

@@ -1,5 +1,6 @@
 // The change that `dr failover` makes, if it needs one: it gets the Regions running again that are
-// stopped or refuse their password, each with a password from its own state. It decides nothing.
+// stopped or refuse their password, each with a password from its own state. It adds no decision to
+// the history.
 
 import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
@@ -25,7 +26,11 @@ import {
 import type { ChangeKind } from '../../rotation/model/change-kind.js'
 import type { UnusableRegion } from '../../rotation/model/remedies.js'
 
-/** @param started the Regions that `--start` has given HSMs, which are set even if a login works */
+/**
+ * Returns the kind of change that a failover makes.
+ * @param started the Regions that `--start` has given HSMs. Their password is set even if a login
+ *   works.
+ */
 export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
   return {
     ...USUAL_KIND,
@@ -48,10 +53,13 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
   }
 }
 
+/** Chooses a generation for each Region that needs a failover, from that Region's own state. */
 function choose(context: ChangeContext, started: readonly RegionName[]): DesiredPasswords {
   const byRegion = new Map<RegionName, Generation>()
-  const needy = context.regions.filter((one) => needsFailover(context, one, started))
-  for (const { region } of needy) {
+  const regionsToRepair = context.regions.filter((listed) =>
+    needsFailover(context, listed, started),
+  )
+  for (const { region } of regionsToRepair) {
     const generation = generationFor(context, region)
     if (generation) byRegion.set(region.name, generation)
   }
@@ -70,12 +78,13 @@ function needsFailover(
   const { settings } = context.family
   const { region } = listed
   if (driftedCredentials(settings, region, region.state.document).length > 0) return false
-  // A state of other clusters doesn't say which password these applications have. Only a secret can.
+  // A state of other clusters doesn't say which password these applications have. Only a secret
+  // can.
   const isForeign = context.family.states.isForeign(region.name)
-  const isVouchedFor = region.secrets.some(
+  const isConfirmedBySecret = region.secrets.some(
     ({ credential }) => credential && isKnown(region.state.document, credential),
   )
-  if (isForeign && !isVouchedFor) return false
+  if (isForeign && !isConfirmedBySecret) return false
   if (started.includes(region.name)) return true
   return CONDITIONS[conditionInChange(context, listed)].needsRepair
 }
@@ -94,16 +103,21 @@ function generationFor(
   const { changing } = state
   // Finish an interrupted change if its commands may still arrive, because going back would mean
   // waiting for them. That needs a secret, or applications might never get the new password.
-  const finishes =
+  const finishesChange =
     changing?.stopped &&
     settings.secret !== undefined &&
     inFlight.get(region.name)?.generation === changing.generation
-  const own = finishes ? generationById(state, changing.generation) : fallbackGeneration(state)
-  const generation = own ?? desiredGeneration(state)
+  const preferred = finishesChange
+    ? generationById(state, changing.generation)
+    : fallbackGeneration(state)
+  const generation = preferred ?? desiredGeneration(state)
   return hasAllCredentials(settings, credentialsOf(settings, generation)) ? generation : undefined
 }
 
-/** A failover stops no Region that works, so it's always safe to skip one. */
+/**
+ * Returns the step that skips an unusable Region, if others remain. That is always safe, since a
+ * failover stops no Region that works.
+ */
 function remedyForUnusableRegion(
   { family }: ChangeContext,
   { name, hasOthers }: UnusableRegion,

@@ -68,7 +68,8 @@ export async function checkRemainingRegion(
 }
 
 /**
- * Opens the outage in one Region, which holds the jobs, and ends another run's lease there.
+ * Writes an open outage into one Region's state, which puts scheduled jobs on hold. It also ends
+ * another run's lease there, unless that run is changing the Region.
  * @returns the Region's clusters and any error of the write, for the Region's check
  */
 export async function recordOutage(
@@ -82,12 +83,13 @@ export async function recordOutage(
     describeCaller(family.aws, family.scopeOf(name)),
   ])
   if (state instanceof LockstepError) return { listed, stateError: state }
-  // The check reports both. Without the family's cluster, this may be the state of another account.
+  // Write nothing in these two cases, which the Region's check reports. Without the family's
+  // cluster, this may be the state of another account.
   if (state.damage || hasCode(listed, 'CLUSTER_NOT_FOUND')) return { listed }
   throwIfInterrupted(family.io.signal)
   const written = state.updateWithoutLease((draft) => {
     beginOutage(draft, lost, { at, reason, by: new UntrustedText(caller) })
-    // A run that is changing this Region may have stopped it, so only a repair takes its place.
+    // A run that is changing this Region may have stopped it, so only a repair may take its lease.
     if (draft.changing === null) draft.lease = null
   })
   return { listed, stateError: (await catchExpected(written)) ?? undefined }
@@ -100,7 +102,10 @@ export function needsRepair(health: RegionHealth): boolean {
   return isInUse || CONDITIONS[checkedCondition(health)].needsRepair
 }
 
-/** @param started whether `--start` has found the Region without an HSM that is ACTIVE */
+/**
+ * Turns a Region's check and its backups into its result.
+ * @param started whether `--start` has found the Region without an HSM that is ACTIVE
+ */
 export function summarizeRegion(
   health: TimedRegionHealth,
   backups: readonly RestorePoint[] = [],
@@ -121,7 +126,10 @@ export function summarizeRegion(
   }
 }
 
-/** Without a secret, a person must know that an unfinished change hasn't reached a Region that works. */
+/**
+ * Adds a note if an unfinished change hasn't reached a Region that works. That matters only without
+ * a secret, where a person must give the applications the right password.
+ */
 function notePending({ family, name, region, findings }: RegionHealth): void {
   if (region === null || !isPending(region.state.document) || family.settings.secret) return
   findings.note(
@@ -133,7 +141,8 @@ function notePending({ family, name, region, findings }: RegionHealth): void {
 
 /**
  * Returns a sentence for each of these Regions that a failover has called lost since the last
- * failback. With two Regions there is none, since only the one that is lost now knew of that.
+ * failback. With only two Regions it returns none, since the earlier outage is recorded only in the
+ * Region that is lost now.
  */
 export function describeNotFailedBack(checked: readonly RegionHealth[]): string[] {
   const lost = [...readableRegionsByName(checked).values()]

@@ -28,16 +28,19 @@ export interface StartPlan {
   readonly backupAt: string | null
 }
 
-/** @throws {LockstepError} `USAGE` if a Region of `--start` is lost, skipped, or cold in no family */
+/**
+ * Checks the Regions that `--start` names.
+ * @throws {LockstepError} `USAGE` if a Region of `--start` is lost, skipped, or cold in no family
+ */
 export function requireStartable(families: Families, start: readonly RegionName[]): void {
   families.requireIncluded(start)
-  const warm = start.find(
+  const warmRegion = start.find(
     (name) => !families.opened.some(({ settings }) => isListedAsCold(settings, name)),
   )
-  if (warm !== undefined)
+  if (warmRegion !== undefined)
     throw new LockstepError(
       'USAGE',
-      `--start needs a cold Region, and ${warm} isn't one`,
+      `--start needs a cold Region, and ${warmRegion} isn't one`,
       'If its cluster has no HSMs, list that cluster under "cold" in lockstep.yaml.',
     )
 }
@@ -53,19 +56,22 @@ export function chooseRegionsToStart(
   remaining: readonly RegionHealth[],
   { start = [], all }: { readonly start?: readonly RegionName[]; readonly all?: boolean },
 ): RegionName[] {
-  const named = remaining.filter(
+  const candidates = remaining.filter(
     ({ family, name }) => start.includes(name) && isListedAsCold(family.settings, name),
   )
-  if (!all) return named.map(({ name }) => name)
+  if (!all) return candidates.map(({ name }) => name)
   const chosen =
-    named.find(({ hsmCount }) => hsmCount) ??
-    named.find(({ clusters }) => clusters?.length) ??
-    named[0]
+    candidates.find(({ hsmCount }) => hsmCount) ??
+    candidates.find(({ clusters }) => clusters?.length) ??
+    candidates[0]
   const isLast = remaining.every((health) => health === chosen || health.hsmCount === 0)
   return chosen && isLast ? [chosen.name] : []
 }
 
-/** Plans a Region's cold clusters. It leaves out those that have started, and need nothing more. */
+/**
+ * Plans the start of a Region's cold clusters. It leaves out those that have started, and need
+ * nothing more.
+ */
 export async function planStart(
   health: RegionHealth,
   backups: readonly RestorePoint[],
@@ -74,23 +80,24 @@ export async function planStart(
   const plans: StartPlan[] = []
   for (const listed of health.clusters ?? []) {
     const cluster = family.settings.members.find(({ clusterId }) => clusterId === listed.clusterId)
-    const active = activeHsms(listed).length
-    if (cluster?.role !== 'cold' || (active >= DESIRED_HSMS && isSetUp(health))) continue
+    const activeCount = activeHsms(listed).length
+    if (cluster?.role !== 'cold' || (activeCount >= DESIRED_HSMS && isSetUp(health))) continue
     plans.push({
       family: family.settings.name,
       cluster,
       simulated: await family.aws.isSimulated(family.scopeOf(name)),
       creates: Math.max(0, DESIRED_HSMS - listed.hsms.length),
-      restores: active === 0,
-      backupAt: backups.find((one) => one.cluster === listed)?.backup.createdAt ?? null,
+      restores: activeCount === 0,
+      backupAt: backups.find((point) => point.cluster === listed)?.backup.createdAt ?? null,
     })
   }
   return plans
 }
 
 /**
- * Returns the steps with AWS's commands that create a cluster in a Region that has only copied backups.
- * A person must run them, since only a person knows the subnets and the applications' addresses.
+ * Returns the steps with AWS's commands that create a cluster in a Region that has only copied
+ * backups. A person must run them, since only a person knows the subnets and the applications'
+ * addresses.
  */
 export function createClusterSteps({ scope, backup }: RestorePoint): Step[] {
   const { region, roleArn } = scope
@@ -126,11 +133,17 @@ export function createClusterSteps({ scope, backup }: RestorePoint): Step[] {
 
 /** Tells whether lockstep.yaml lists a Region under `cold`, with or without a cluster. */
 function isListedAsCold({ regions, members }: FamilySettings, name: RegionName): boolean {
-  const own = members.filter(({ region }) => region === name)
-  return regions.includes(name) && (own.length === 0 || own.some(({ role }) => role === 'cold'))
+  const clusters = members.filter(({ region }) => region === name)
+  return (
+    regions.includes(name) &&
+    (clusters.length === 0 || clusters.some(({ role }) => role === 'cold'))
+  )
 }
 
-/** Tells whether logins work in a Region, and lockstep has set and verified its password on every HSM. */
+/**
+ * Tells whether logins work in a Region, and lockstep has set and verified its password on every
+ * HSM.
+ */
 function isSetUp(health: RegionHealth): boolean {
   const { family, region } = health
   if (!['works', 'without-keys'].includes(checkedCondition(health)) || region === null) return false

@@ -12,7 +12,10 @@ import { findNewerFormat } from '../../core/text/json.js'
 export const RECORD_FORMAT = 1
 
 const time = z.iso.datetime()
-/** A run is `unfinished` while it's at work, and stays so if it's killed. */
+/**
+ * The schema of a run's outcome. A run is `unfinished` while it's in progress, and stays so if it's
+ * killed.
+ */
 export const recordedOutcome = z.enum([
   'unfinished',
   'done',
@@ -56,7 +59,10 @@ const regionSchema = z.strictObject({
   wasCold: z.boolean(),
   keys: z.number().nullable(),
   workedAt: time.nullable(),
-  /** From the start of the record's first run until `workedAt`: the HSMs' part of the recovery time (RTO). */
+  /**
+   * From the start of the record's first run until `workedAt`: the HSMs' part of the recovery time
+   * (RTO).
+   */
   secondsUntilWorking: z.number().nullable(),
   backupAt: time.nullable(),
   /** From `backupAt` until that same start: a cold Region's recovery point (RPO). */
@@ -81,16 +87,16 @@ const familySchema = z.strictObject({
   /** Whether a failback has ended the outage, or has found none. */
   isOver: z.boolean(),
   keys: z.array(keySchema),
-  /** Empty if the command ended before it knew anything about the Regions. */
+  /** Each Region's result. Empty if the command ended before it knew anything about the Regions. */
   regions: z.array(regionSchema),
-  /** The notes with the code `NOT_CHECKED` say what the outcome doesn't rest on. */
+  /** The findings. Notes with the code `NOT_CHECKED` say what the run didn't verify. */
   findings: z.array(findingSchema),
   next: remedySchema,
 })
 
 const timelineEntrySchema = z.strictObject({
   at: time,
-  /** Null for an entry that concerns all families. */
+  /** The family's name, or null for an entry that concerns all families. */
   family: z.string().nullable(),
   /** The type of an event, or of another entry, such as `plan-confirmed`. */
   type: z.string(),
@@ -126,13 +132,17 @@ const runSchema = z.strictObject({
 export const recordSchema = z.strictObject({
   format: z.literal(RECORD_FORMAT),
   ...runSchema.shape,
-  /** For each cluster, AWS's command that shows its HSMs' own audit log for the time of all runs. */
+  /**
+   * For each cluster, AWS's command that shows its HSMs' own audit log for the time of all runs.
+   */
   auditLog: z.array(z.string()),
   /** The runs that were already in the file, oldest first. */
   earlier: z.array(runSchema),
 })
 
-/** The latest run, and the runs that were already in the file. */
+/**
+ * The record of one outage or drill: the latest run, and the runs that were already in the file.
+ */
 export type IncidentRecord = z.output<typeof recordSchema>
 
 /** One run of a command. */

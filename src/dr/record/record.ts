@@ -31,7 +31,7 @@ type CommandFacts = Omit<
 >
 
 /** A family's result. After an error, it has none of the details. */
-type RecordedEnding = CommandResult &
+type RecordableResult = CommandResult &
   Partial<Pick<FailbackResult, 'lost' | 'interrupted' | 'isOver' | 'keys' | 'regions'>>
 
 /** The AWS identities that a run uses for a family: an ARN, or `unknown`, for each Region. */
@@ -44,8 +44,8 @@ export interface CallerIdentities {
   readonly clusters: RunRecord['clusters']
 }
 
-/** The audit log's time window is this much wider than the runs, since clocks differ. */
-const MARGIN_MS = 60_000
+/** How far the audit log's time window extends before and after the runs, since clocks differ. */
+const AUDIT_LOG_MARGIN_MS = 60_000
 
 /** Asks AWS who is signed in, in each Region that isn't lost or skipped. */
 export async function identifyCaller(family: FamilyContext, skip: Skip): Promise<CallerIdentities> {
@@ -68,28 +68,30 @@ export function recordRun(
   earlier: RunRecord[],
   facts: CommandFacts,
   callers: readonly FamilyOutcome<CallerIdentities>[],
-  endings: readonly RecordedEnding[],
+  results: readonly RecordableResult[],
   globalFlags: GlobalFlags,
 ): IncidentRecord {
   const { startedAt } = earlier[0] ?? facts
-  const known = withoutErrors(callers.map(({ result }) => result))
-  const arns = known.flatMap((caller) => caller.arns)
-  const by = [...new Set([...known.flatMap(({ behindRoles }) => behindRoles), ...arns])].filter(
-    accountOf,
-  )
+  const identities = withoutErrors(callers.map(({ result }) => result))
+  const arns = identities.flatMap((caller) => caller.arns)
+  const by = [
+    ...new Set([...identities.flatMap(({ behindRoles }) => behindRoles), ...arns]),
+  ].filter(accountOf)
   const run = {
-    ...recordOutcome(aggregateResults(endings), globalFlags),
+    ...recordOutcome(aggregateResults(results), globalFlags),
     by,
     accounts: [...new Set(arns.flatMap((arn) => accountOf(arn) ?? []))],
-    simulated: known.some(({ simulated }) => simulated),
+    simulated: identities.some(({ simulated }) => simulated),
     ...facts,
-    clusters: known.flatMap(({ clusters }) => clusters),
-    families: endings.map((ending) => recordFamily(ending, startedAt, globalFlags)),
+    clusters: identities.flatMap(({ clusters }) => clusters),
+    families: results.map((result) => recordFamily(result, startedAt, globalFlags)),
   }
   return { format: RECORD_FORMAT, ...run, auditLog: auditLogCommands([...earlier, run]), earlier }
 }
 
-/** Returns the record of a run that is still at work, which stays if the run is killed. */
+/**
+ * Returns the record of a run that is still in progress. It stays in the file if the run is killed.
+ */
 export function asUnfinished(run: IncidentRecord): IncidentRecord {
   const outcome = 'unfinished'
   return { ...run, outcome, families: run.families.map((family) => ({ ...family, outcome })) }
@@ -103,12 +105,12 @@ export function runsOf(record: IncidentRecord): RunRecord[] {
 
 /** Returns the results of each family that has lost a Region or had trouble, oldest first. */
 export function resultsByFamily(runs: readonly RunRecord[]): Map<string, readonly FamilyRecord[]> {
-  const all = groupBy(
+  const byFamily = groupBy(
     runs.flatMap(({ families }) => families),
     ({ family }) => family,
   )
   return new Map(
-    [...all].filter(([, results]) =>
+    [...byFamily].filter(([, results]) =>
       results.some(({ lost, outcome }) => lost.length > 0 || !hasSucceeded(outcome)),
     ),
   )
@@ -120,8 +122,8 @@ export function hasSucceeded(outcome: RunRecord['outcome']): boolean {
 }
 
 /**
- * Returns those of these families whose outage has ended in the record. Once every outage in it has
- * ended, it's closed to other families too.
+ * Returns those of these families for which a record is closed, because their outage in it has
+ * ended. Once every outage in the record has ended, it is closed for all families.
  */
 export function closedFamilies(runs: readonly RunRecord[], names: readonly string[]): string[] {
   const results = resultsByFamily(runs)
@@ -147,37 +149,38 @@ function recordOutcome(
 }
 
 function recordFamily(
-  ending: RecordedEnding,
+  result: RecordableResult,
   startedAt: string,
   globalFlags: GlobalFlags,
 ): FamilyRecord {
-  const { lost = [], interrupted = null, isOver = false, keys = [], regions = [] } = ending
+  const { lost = [], interrupted = null, isOver = false, keys = [], regions = [] } = result
   return {
-    family: ending.family,
-    ...recordOutcome(ending, globalFlags),
+    family: result.family,
+    ...recordOutcome(result, globalFlags),
     lost: [...lost],
     interrupted,
     isOver,
     keys: keys.map(({ label, reference, to, result }) => ({ label, reference, to, result })),
-    regions: regions.map((region) => measure(region, startedAt)),
-    findings: ending.findings.map(({ code, severity, region, message, remedy }) => ({
+    regions: regions.map((region) => recordRegion(region, startedAt)),
+    findings: result.findings.map(({ code, severity, region, message, remedy }) => ({
       code,
       severity,
       region,
       message: String(message),
       remedy: serializeStep(remedy, globalFlags),
     })),
-    next: serializeStep(ending.next, globalFlags),
+    next: serializeStep(result.next, globalFlags),
   }
 }
 
 /**
+ * Returns, for each cluster, AWS's command that shows its audit log for the time of these runs.
  * Each HSM sends its logins and changes to CloudWatch Logs, where lockstep can't edit them.
  * Source: AWS CloudHSM User Guide, `understand-audit-logs`.
  */
 function auditLogCommands(runs: readonly RunRecord[]): string[] {
-  const start = Date.parse(runs[0]?.startedAt ?? '') - MARGIN_MS
-  const end = Date.parse(runs.at(-1)?.endedAt ?? '') + MARGIN_MS
+  const start = Date.parse(runs[0]?.startedAt ?? '') - AUDIT_LOG_MARGIN_MS
+  const end = Date.parse(runs.at(-1)?.endedAt ?? '') + AUDIT_LOG_MARGIN_MS
   const commands = runs
     .flatMap(({ clusters }) => clusters)
     .filter(({ region, clusterId }) => isRegionName(region) && isClusterId(clusterId))
@@ -188,7 +191,7 @@ function auditLogCommands(runs: readonly RunRecord[]): string[] {
   return [...new Set(commands)]
 }
 
-function measure(recovered: RecoveredRegion, startedAt: string): RegionRecord {
+function recordRegion(recovered: RecoveredRegion, startedAt: string): RegionRecord {
   const { region, works, hsms, started, keys, workedAt, backupAt } = recovered
   return {
     region,
@@ -203,7 +206,10 @@ function measure(recovered: RecoveredRegion, startedAt: string): RegionRecord {
   }
 }
 
-/** Never returns less than 0, although a backup may have been made after the run started. */
+/**
+ * Returns the seconds between two times, but at least 0, since a backup may have been made after
+ * the run started.
+ */
 function secondsBetween(earlier: string, later: string): number {
   return Math.max(0, Date.parse(later) - Date.parse(earlier)) / 1000
 }
