@@ -19,72 +19,90 @@ export const COMMAND_GROUPS = {
   sync: 'users sync',
 } as const
 
+/** The key of a group of commands, as `--json` prints it. */
 export type CommandGroup = keyof typeof COMMAND_GROUPS
 
+/** All groups of commands, in the order of the screen. */
 export const EVERY_GROUP = Object.keys(COMMAND_GROUPS) as CommandGroup[]
 
-/** One thing about AWS or its utility without which lockstep would be wrong, or couldn't work. */
-export interface Assumption<L = never> {
+/**
+ * A claim about AWS or its utility that lockstep relies on, with the test that checks it. `T` is
+ * the kind of testbed that the test needs.
+ */
+export interface Assumption<T = never> {
   /** The name for `--only`. */
   readonly id: string
   /** What is assumed, short enough for one line. */
   readonly claim: string
-  /** "Seen" means in what others have published about the real thing. */
+  /**
+   * Why we believe the claim. "Seen" means in what others have published about real HSMs or AWS.
+   */
   readonly basis: `${'documented' | 'seen' | 'assumed'}: ${string}`
   /** What goes wrong for the operator if the claim is false. */
   readonly otherwise: string
-  /** The commands that aren't safe then. It's empty if they are only less convenient. */
+  /**
+   * The commands that aren't safe if the claim is false. It's empty if they are only less
+   * convenient.
+   */
   readonly neededBy: readonly CommandGroup[]
-  /** The later tests in the same kind of lab run only if this one has passed. */
+  /** Whether the later tests on the same kind of testbed run only if this one has passed. */
   readonly isPrerequisite?: true
   /** What a person has to do during the test, such as `add an HSM`. */
   readonly manualStep?: string
-  /** Throws an `AssertionError` if the claim is false. Most other errors leave the question open. */
-  test(testbed: L): Promise<void>
+  /**
+   * Checks the claim.
+   * @throws {AssertionError} if the claim is false. Most other errors make the test inconclusive.
+   */
+  test(testbed: T): Promise<void>
 }
 
-/** Creates the throwaway users, keys or secrets of one test. */
+/** The throwaway users, keys or secrets of one test. */
 export interface Testbed {
-  /** What a person has set up for the test, and has yet to undo. */
+  /** The steps with which a person has yet to undo what they set up for the test. */
   readonly chores?: readonly Step[]
   /**
+   * Deletes everything that the test has created.
    * @param cause the error that has ended the test, if any
    * @throws {LockstepError} with a remedy that names what may be left
    */
   cleanUp(cause?: LockstepError): Promise<void>
 }
 
-/** Thrown if a test can't run here. The message completes "skipped, because …". */
-export class Skipped extends Error {}
+/** The error that skips a test which can't run here. Its message completes "skipped, because …". */
+export class SkipTestError extends Error {}
 
 /** How a test has ended. An error that says nothing about the claim makes it `inconclusive`. */
-export type Observation =
+export type TestOutcome =
   | { readonly outcome: 'passed' }
   | { readonly outcome: 'skipped'; readonly reason: string }
   | { readonly outcome: 'failed' | 'inconclusive'; readonly error: LockstepError }
 
-export const CANCELED: Observation = { outcome: 'skipped', reason: 'the selftest was canceled' }
+/** The outcome of a test that a signal has ended, or has kept from starting. */
+export const CANCELED: TestOutcome = { outcome: 'skipped', reason: 'the selftest was canceled' }
 
 /** Runs one test, and then cleans up, even after an error or a signal. */
-export async function runTest<L extends Testbed>(
-  assumption: Assumption<L>,
-  testbed: L,
+export async function runTest<T extends Testbed>(
+  assumption: Assumption<T>,
+  testbed: T,
   io: GuardedIo,
-): Promise<{ observation: Observation; cleanUpError: LockstepError | null }> {
-  let observation: Observation = { outcome: 'passed' }
+): Promise<{ testOutcome: TestOutcome; cleanUpError: LockstepError | null }> {
+  let testOutcome: TestOutcome = { outcome: 'passed' }
   try {
     await assumption.test(testbed)
   } catch (error) {
-    observation = io.wasInterrupted ? CANCELED : interpret(error as Error)
+    testOutcome = io.wasInterrupted ? CANCELED : outcomeOfError(error as Error)
   }
-  const cause = 'error' in observation ? observation.error : undefined
+  const cause = 'error' in testOutcome ? testOutcome.error : undefined
   const cleanUpError = await catchExpected(io.interruptGuard.during(() => testbed.cleanUp(cause)))
-  return { observation, cleanUpError: cleanUpError ?? null }
+  return { testOutcome, cleanUpError: cleanUpError ?? null }
 }
 
-/** Even a bug becomes an observation, so that the lab is cleaned up and the report is written. */
-function interpret(error: Error): Observation {
-  if (error instanceof Skipped) return { outcome: 'skipped', reason: error.message }
+/**
+ * Returns the outcome of a test that has thrown an error. Even a bug becomes an outcome, so that
+ * the testbed is cleaned up and the report is written.
+ */
+function outcomeOfError(error: Error): TestOutcome {
+  if (error instanceof SkipTestError) return { outcome: 'skipped', reason: error.message }
   // That lockstep understands the utility is part of every claim.
   if (error instanceof HsmFailure && error.kind === 'not-understood')
     return { outcome: 'failed', error }
@@ -99,9 +117,12 @@ function interpret(error: Error): Observation {
   const lines = error.message.split('\n').map((line) => new Quotation(line))
   return {
     outcome: error instanceof AssertionError ? 'failed' : 'inconclusive',
-    error: new UnexpectedResult('UTILITY_FAILED', new Message('unexpected result', ...lines)),
+    error: new UnexpectedResultError('UTILITY_FAILED', new Message('unexpected result', ...lines)),
   }
 }
 
-/** The details of a failed assertion, which help only someone who has read the test. */
-export class UnexpectedResult extends LockstepError {}
+/**
+ * An error with the details of a failed assertion or a bug, which help only someone who has read
+ * the test.
+ */
+export class UnexpectedResultError extends LockstepError {}

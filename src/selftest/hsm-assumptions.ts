@@ -7,7 +7,7 @@ import { findUser } from '../core/model/hsm-user.js'
 import { type Credential, generatePassword } from '../core/model/password.js'
 import type { UtilityName } from '../core/model/utility.js'
 import { shellQuote } from '../core/text/format.js'
-import { type Assumption, EVERY_GROUP, Skipped } from './assumption.js'
+import { type Assumption, EVERY_GROUP, SkipTestError } from './assumption.js'
 import {
   assertDone,
   type HsmTestbed,
@@ -21,9 +21,10 @@ import { KEY_ASSUMPTIONS } from './key-assumptions.js'
 
 /** This many failed logins lock a user on one HSM, in a cluster of February 2018 or later. */
 const LOCKOUT_THRESHOLD = 6
-const LEFT_OUT = 'you left out a step'
+/** The reason for skipping a test whose manual step a person has declined. */
+const STEP_DECLINED = 'you left out a step'
 
-const OF_BOTH: readonly Assumption<HsmTestbed>[] = [
+const COMMON_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
   {
     id: 'connect',
     claim: 'The utility lists HSMs, users and quorums without a login',
@@ -70,7 +71,7 @@ const OF_BOTH: readonly Assumption<HsmTestbed>[] = [
           assertDone(
             await admin.setPassword(testbed.target, credential.user, credential.password, SEND),
           )
-          assert.equal(await testbed.accepts(session, credential), true)
+          assert.equal(await testbed.acceptsLogin(session, credential), true)
         }
       }
     },
@@ -85,8 +86,8 @@ const OF_BOTH: readonly Assumption<HsmTestbed>[] = [
       const credential = await testbed.createUser(await testbed.openAsAdmin())
       const session = await testbed.open()
       for (let count = 0; count < LOCKOUT_THRESHOLD * testbed.target.hsms.length; count++) {
-        assert.equal(await testbed.accepts(session, withOtherPassword(credential)), false)
-        assert.equal(await testbed.accepts(session, credential), true)
+        assert.equal(await testbed.acceptsLogin(session, withOtherPassword(credential)), false)
+        assert.equal(await testbed.acceptsLogin(session, credential), true)
       }
     },
   },
@@ -100,12 +101,13 @@ const OF_BOTH: readonly Assumption<HsmTestbed>[] = [
       const [admin, session] = [await testbed.openAsAdmin(), await testbed.open()]
       const credential = await testbed.createUser(admin)
       for (let count = 0; count < LOCKOUT_THRESHOLD * testbed.target.hsms.length; count++)
-        await testbed.accepts(session, withOtherPassword(credential))
-      if (await testbed.accepts(session, credential)) throw new Error("The user wasn't locked.")
+        await testbed.acceptsLogin(session, withOtherPassword(credential))
+      if (await testbed.acceptsLogin(session, credential))
+        throw new Error("The user wasn't locked.")
       requireDone(
         await admin.setPassword(testbed.target, credential.user, credential.password, SEND),
       )
-      assert.equal(await testbed.accepts(session, credential), true)
+      assert.equal(await testbed.acceptsLogin(session, credential), true)
     },
   },
   {
@@ -149,7 +151,7 @@ const OF_BOTH: readonly Assumption<HsmTestbed>[] = [
         if (next !== credential)
           requireDone(await admin.setPassword(target, next.user, next.password, SEND))
         assertDone(await admin.replicate(target, clone, row, SEND))
-        assert.equal(await testbed.accepts(session, next, clone), true)
+        assert.equal(await testbed.acceptsLogin(session, next, clone), true)
       }
     },
   },
@@ -160,14 +162,14 @@ const OF_BOTH: readonly Assumption<HsmTestbed>[] = [
     otherwise: 'lockstep can miss a clone, so name every cluster with --cluster when you run init.',
     neededBy: [],
     async test({ clusters: [source, clone] }) {
-      if (clone === undefined) throw new Skipped(NO_CLONE)
+      if (clone === undefined) throw new SkipTestError(NO_CLONE)
       assert.notEqual(clone.certificateFingerprint, null)
       assert.equal(clone.certificateFingerprint, source.certificateFingerprint)
     },
   },
 ]
 
-const OF_CMU: readonly Assumption<HsmTestbed>[] = [
+const CMU_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
   {
     id: 'server-mode',
     claim: 'listUsers works in server mode',
@@ -177,7 +179,7 @@ const OF_CMU: readonly Assumption<HsmTestbed>[] = [
     neededBy: ['check', 'change', 'set', 'sync'],
     async test(testbed) {
       const [, second] = testbed.targets
-      if (second === undefined) throw new Skipped('there is only one HSM')
+      if (second === undefined) throw new SkipTestError('there is only one HSM')
       const list = async () => (await testbed.open([testbed.target, second])).listUsers(second)
       // An empty answer looks like a dropped connection, so only a second one counts.
       const users = await catchExpected(list().catch(list))
@@ -187,7 +189,7 @@ const OF_CMU: readonly Assumption<HsmTestbed>[] = [
   },
 ]
 
-const OF_CLOUDHSM_CLI: readonly Assumption<HsmTestbed>[] = [
+const CLOUDHSM_CLI_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
   {
     id: 'partial-login',
     claim: 'A login fails if one HSM of the cluster refuses it',
@@ -196,11 +198,11 @@ const OF_CLOUDHSM_CLI: readonly Assumption<HsmTestbed>[] = [
     neededBy: ['check', 'change', 'alternate', 'verify', 'set'],
     manualStep: 'add an HSM',
     async test(testbed) {
-      const credentials = await splitPassword(testbed)
+      const credentials = await createUserWithSplitPassword(testbed)
       const session = await testbed.open()
       // A login may begin on any HSM. More tries would lock the user, and hide a success.
       for (const credential of [...credentials, ...credentials])
-        assert.equal(await testbed.accepts(session, credential), false)
+        assert.equal(await testbed.acceptsLogin(session, credential), false)
       // Those refusals prove something only if the same login works once the HSMs agree.
       const [repaired] = credentials
       const admin = await testbed.openAsAdmin()
@@ -218,7 +220,7 @@ const OF_CLOUDHSM_CLI: readonly Assumption<HsmTestbed>[] = [
     manualStep: 'add a firewall rule',
     async test(testbed) {
       const [, hsm] = testbed.target.hsms
-      if (hsm === undefined) throw new Skipped('the first cluster has only one HSM')
+      if (hsm === undefined) throw new SkipTestError('the first cluster has only one HSM')
       const session = await testbed.open()
       const fault = `unreachable --hsm ${hsm.hsmId}`
       const removal = firewallCommand('-D', hsm)
@@ -227,45 +229,50 @@ const OF_CLOUDHSM_CLI: readonly Assumption<HsmTestbed>[] = [
         instruction: 'Remove the firewall rule, if you added it:',
         command: removal,
       })
-      const hasRule = await testbed.surroundings.askPerson({
+      const hasRule = await testbed.dependencies.askPerson({
         instruction: 'In another terminal on this host, cut one HSM off:',
         command: firewallCommand('-I', hsm),
         fault,
       })
       if (!hasRule) {
         testbed.chores.pop()
-        throw new Skipped(LEFT_OUT)
+        throw new SkipTestError(STEP_DECLINED)
       }
       try {
-        if (!(await testbed.surroundings.isCutOff(testbed.target)))
-          throw new Skipped('the HSM could still be reached')
+        if (!(await testbed.dependencies.isCutOff(testbed.target)))
+          throw new SkipTestError('the HSM could still be reached')
         await assert.rejects(session.readQuorum(testbed.target), { code: 'HSM_UNREACHABLE' })
       } finally {
         const step = { instruction: 'Remove that rule:', command: removal, fault: `${fault} --off` }
-        if (await testbed.surroundings.askPerson(step)) testbed.chores.pop()
+        if (await testbed.dependencies.askPerson(step)) testbed.chores.pop()
       }
     },
   },
 ]
 
-/** What lockstep assumes about HSMs and each utility. The sources are pages of the AWS CloudHSM User Guide. */
+/**
+ * What lockstep assumes about HSMs and each utility. The sources are pages of the AWS CloudHSM User
+ * Guide.
+ */
 export const HSM_ASSUMPTIONS: Readonly<Record<UtilityName, readonly Assumption<HsmTestbed>[]>> = {
-  'cloudhsm-cli': [...OF_BOTH, ...KEY_ASSUMPTIONS, ...OF_CLOUDHSM_CLI],
-  cmu: [...OF_BOTH, ...OF_CMU],
+  'cloudhsm-cli': [...COMMON_ASSUMPTIONS, ...KEY_ASSUMPTIONS, ...CLOUDHSM_CLI_ASSUMPTIONS],
+  cmu: [...COMMON_ASSUMPTIONS, ...CMU_ASSUMPTIONS],
 }
 
 /**
- * Returns two passwords of a user, each of which only some HSMs have. It changes the password while
- * an HSM joins. In a published measurement, that HSM missed all changes from second 65 of 313 on.
+ * Creates a user whose password differs between HSMs, and returns the old and the new credential.
+ * It changes the password while an HSM joins. In a published measurement, joining took 313 seconds,
+ * and the new HSM missed all changes after the first 65.
  */
-async function splitPassword(testbed: HsmTestbed): Promise<[Credential, Credential]> {
+async function createUserWithSplitPassword(testbed: HsmTestbed): Promise<[Credential, Credential]> {
   const old = await testbed.createUser(await testbed.openAsAdmin())
   const next = withOtherPassword(old)
   const fault = `joining --cluster ${testbed.target.clusterId}`
   await askForHsm(testbed, fault)
   await testbed.reset()
   const admin = await testbed.openAsAdmin()
-  // No list shows a password. An HSM that lacks both of these users has missed the change between them.
+  // No list shows a password. An HSM that lacks both of these users has missed the change between
+  // them.
   const before = await testbed.createUser(admin)
   requireDone(await admin.setPassword(testbed.target, next.user, next.password, SEND))
   const after = await testbed.createUser(admin)
@@ -275,7 +282,7 @@ async function splitPassword(testbed: HsmTestbed): Promise<[Credential, Credenti
   await askForConfig(testbed)
   const users = await (await testbed.open()).listUsers(testbed.target)
   if (![before, after].every(({ user }) => findUser(users, user)?.inconsistent.length))
-    throw new Skipped('no HSM was joining while the password changed')
+    throw new SkipTestError('no HSM was joining while the password changed')
   return [old, next]
 }
 
@@ -301,18 +308,21 @@ async function askForHsm(testbed: HsmTestbed, fault: string): Promise<void> {
   })
 }
 
-/** If CloudHSM CLI can read only the host's own client config, a person has to add the new HSM there. */
+/**
+ * Asks a person to add the new HSM to the host's client config, if CloudHSM CLI can read no other
+ * config.
+ */
 async function askForConfig(testbed: HsmTestbed): Promise<void> {
   const error = await catchExpected(testbed.open())
   if (!(error instanceof LockstepError)) return
   if (error.code !== 'CLIENT_CONFIG_UNUSABLE' || !error.remedy) throw error
   await requireStep(testbed, error.remedy)
-  await testbed.surroundings.reloadClient()
+  await testbed.dependencies.reloadClient()
 }
 
 /** Asks a person for a step, and skips the test if they decline. */
 async function requireStep(testbed: HsmTestbed, step: ManualStep): Promise<void> {
-  if (!(await testbed.surroundings.askPerson(step))) throw new Skipped(LEFT_OUT)
+  if (!(await testbed.dependencies.askPerson(step))) throw new SkipTestError(STEP_DECLINED)
 }
 
 /** Returns the command that inserts or deletes a rule for each address of an HSM. */

@@ -21,11 +21,12 @@ import type { CliSession } from '../hsm/cloudhsm-cli/session.js'
 import { CmuSession } from '../hsm/cmu/session.js'
 import { isBusyResult } from '../hsm/driver/busy.js'
 import { describeMissingOrLocked } from '../hsm/users/listed-users.js'
-import { Skipped, type Testbed } from './assumption.js'
+import { SkipTestError, type Testbed } from './assumption.js'
 
-/** A command with these options is sent at once. */
+/** The options that send a command at once, without a check before it. */
 export const SEND = { beforeSend: async () => undefined }
 
+/** The reason for skipping a test that needs a clone. */
 export const NO_CLONE = 'no second --cluster names a clone'
 
 /** A cluster, and perhaps its clone. */
@@ -33,7 +34,9 @@ export type TestClusters = readonly [Cluster, ...Cluster[]]
 
 /** Something that a test needs, and that lockstep must not do by itself. */
 export interface ManualStep extends Step {
-  /** The arguments of `lockstep-sim fault` that do the same on the simulator, if it differs there. */
+  /**
+   * The arguments of `lockstep-sim fault` that do the same on the simulator, if it differs there.
+   */
   readonly fault?: string
 }
 
@@ -45,14 +48,17 @@ export interface TestbedDependencies {
   /** Tells whether an HSM of the target accepts no connections from this host. */
   isCutOff(target: Target): Promise<boolean>
   readonly io: Io
-  adminOf(target: Target): Promise<Credential>
+  /** Returns the admin of a target, with its password. */
+  readAdmin(target: Target): Promise<Credential>
   /** Returns the clusters as AWS lists them now. */
   readClusters(): Promise<TestClusters>
   /** Shows a step, and returns whether the person has taken it. */
   askPerson(step: ManualStep): Promise<boolean>
 }
 
-/** Makes the throwaway users of one test through lockstep's own drivers, and changes no other user. */
+/**
+ * Makes the throwaway users of one test through lockstep's own drivers, and changes no other user.
+ */
 export class HsmTestbed implements Testbed {
   readonly chores: Step[] = []
   readonly #sessions: HsmSession[] = []
@@ -60,34 +66,44 @@ export class HsmTestbed implements Testbed {
   #userCount = 0
   #adminError: LockstepError | null = null
 
-  /** @param prefix begins the names of this lab's users. `cleanUp` deletes every user that has it. */
+  /**
+   * Creates a testbed that has no users yet.
+   * @param prefix begins the names of this testbed's users. `cleanUp` deletes every user that has
+   * it.
+   */
   constructor(
-    readonly surroundings: TestbedDependencies,
+    readonly dependencies: TestbedDependencies,
     public clusters: TestClusters,
     readonly prefix: string,
   ) {}
 
+  /** Returns the targets of all clusters, with only their ACTIVE HSMs. */
   get targets(): Target[] {
-    return this.clusters.flatMap((one) => activeTargets(this.surroundings.client.utility, one))
+    return this.clusters.flatMap((cluster) =>
+      activeTargets(this.dependencies.client.utility, cluster),
+    )
   }
 
-  /** Most tests run here: on the first cluster, or with CMU on its first HSM. */
+  /**
+   * Returns the target of most tests: the first cluster, or with CMU its first HSM. It skips the
+   * test if there is none.
+   */
   get target(): Target {
     const [target] = this.targets
-    if (target === undefined) throw new Skipped('no HSM is ACTIVE')
+    if (target === undefined) throw new SkipTestError('no HSM is ACTIVE')
     return target
   }
 
   /** Returns the first target of the clone, and skips the test if there is none. */
   get clone(): Target {
     const clone = this.targets.find(({ clusterId }) => clusterId !== this.target.clusterId)
-    if (clone === undefined) throw new Skipped(NO_CLONE)
+    if (clone === undefined) throw new SkipTestError(NO_CLONE)
     return clone
   }
 
   /** Starts the utility, which runs until `reset` or `cleanUp`. */
   async open(targets = [this.target]): Promise<HsmSession> {
-    const { client, io } = this.surroundings
+    const { client, io } = this.dependencies
     throwIfInterrupted(io.signal)
     const session = await client.open(targets, io.signal)
     this.#sessions.push(session)
@@ -102,7 +118,7 @@ export class HsmTestbed implements Testbed {
     if (this.#adminError) throw this.#adminError
     const session = await this.open(targets)
     for (const target of targets) {
-      const { user, password } = await this.surroundings.adminOf(target)
+      const { user, password } = await this.dependencies.readAdmin(target)
       const answer = await session.login(target, user, password, SEND)
       if (answer.kind === 'refused' && answer.reason === 'login-refused') {
         this.#adminError = new LockstepError(
@@ -120,10 +136,13 @@ export class HsmTestbed implements Testbed {
     return session
   }
 
-  /** Checks that the admin can act alone everywhere, so that no user is created that it couldn't delete. */
+  /**
+   * Checks that the admin can act alone everywhere, so that no user is created that it couldn't
+   * delete.
+   */
   async requireAdminEverywhere(): Promise<void> {
     for (const target of this.targets) {
-      const { user } = await this.surroundings.adminOf(target)
+      const { user } = await this.dependencies.readAdmin(target)
       const session = await this.open([target])
       const users = await session.listUsers(target)
       const fault = describeMissingOrLocked([{ target, users }], user)
@@ -150,7 +169,7 @@ export class HsmTestbed implements Testbed {
   }
 
   /** Logs in and out, and tells whether that worked. It throws if the HSMs give no verdict. */
-  async accepts(
+  async acceptsLogin(
     session: HsmSession,
     { user, password }: Credential,
     target = this.target,
@@ -165,7 +184,7 @@ export class HsmTestbed implements Testbed {
   /** Ends all sessions, and reads AWS's list of HSMs again. */
   async reset(): Promise<void> {
     await this.#closeSessions()
-    this.clusters = await this.surroundings.readClusters()
+    this.clusters = await this.dependencies.readClusters()
   }
 
   /** Adds work that `cleanUp` does before it deletes the users. It may run twice. */
@@ -173,34 +192,43 @@ export class HsmTestbed implements Testbed {
     this.#deferred.push(work)
   }
 
+  /**
+   * Ends all sessions, runs the deferred work, and deletes the test's users. Each part is tried a
+   * second time if it fails.
+   * @param cause the error that has ended the test, if any
+   * @throws {LockstepError} `WRITE_FAILED` if users may be left
+   */
   async cleanUp(cause?: LockstepError): Promise<void> {
     // A test creates a user before anything else.
     if (this.#userCount === 0) return this.#closeSessions()
     // If AWS doesn't answer, its earlier list will do.
     await catchExpected(this.reset())
-    const doubts: Error[] = []
+    const problems: Error[] = []
     const deletions = this.targets.map((target) => () => this.#deleteUsers(target))
     for (const work of [...this.#deferred, ...deletions]) {
       // A user who is logged in can't be deleted, so each part ends its sessions.
-      const once = () => work().finally(() => this.#closeSessions())
-      await once()
-        .catch(once)
-        .catch((error) => doubts.push(error))
+      const attempt = () => work().finally(() => this.#closeSessions())
+      await attempt()
+        .catch(attempt)
+        .catch((error) => problems.push(error))
     }
-    // An HSM that is joining or degraded keeps its copy, and a command without an answer may arrive later.
+    // An HSM that is joining or degraded keeps its copy, and a command without an answer may arrive
+    // later.
     for (const cluster of this.clusters)
-      doubts.push(
+      problems.push(
         ...inactiveHsms(cluster, Skip.NOTHING).map((hsm) => inactiveHsmError(cluster, hsm)),
       )
-    if (cause?.code === 'HSM_UNREACHABLE') doubts.push(cause)
+    if (cause?.code === 'HSM_UNREACHABLE') problems.push(cause)
 
-    const [doubt] = doubts
-    if (doubt === undefined) return
+    const [firstProblem] = problems
+    if (firstProblem === undefined) return
     throw new LockstepError(
       'WRITE_FAILED',
       new Message(
         'test users may be left',
-        ...(doubt instanceof LockstepError ? doubt.text.lines : [doubt.message]),
+        ...(firstProblem instanceof LockstepError
+          ? firstProblem.text.lines
+          : [firstProblem.message]),
       ),
       `Delete any users named ${this.prefix}*, or the whole test cluster. If such a user owns keys, set its password, and log in as that user to delete them first.`,
     )
@@ -212,18 +240,21 @@ export class HsmTestbed implements Testbed {
 
   async #deleteUsers(target: Target): Promise<void> {
     const admin = await this.openAsAdmin([target])
-    for (const user of await this.#listOwnUsers(admin, target))
+    for (const user of await this.#listTestUsers(admin, target))
       await deleteUser(admin, target, user)
-    if ((await this.#listOwnUsers(admin, target)).length > 0)
+    if ((await this.#listTestUsers(admin, target)).length > 0)
       throw new Error(`${formatTarget(target)} still lists them.`)
   }
 
-  async #listOwnUsers(session: HsmSession, target: Target): Promise<HsmUserRef[]> {
+  async #listTestUsers(session: HsmSession, target: Target): Promise<HsmUserRef[]> {
     return (await session.listUsers(target)).filter(({ name }) => name.startsWith(this.prefix))
   }
 }
 
-/** Logs in, or throws. */
+/**
+ * Logs a user in, and leaves the session logged in.
+ * @throws {LockstepError} as `requireDone` does
+ */
 export async function logInToTestbed(
   session: HsmSession,
   target: Target,
@@ -232,20 +263,29 @@ export async function logInToTestbed(
   requireDone(await session.login(target, user, password, SEND))
 }
 
-/** Throws the utility's words unless a step has succeeded. */
+/**
+ * Checks that a command which only prepares a test has succeeded. A failure makes the test
+ * inconclusive.
+ * @throws {LockstepError} `HSM_UNREACHABLE` or `WRITE_FAILED`, with the utility's words
+ */
 export function requireDone(answer: UtilityResult): void {
   if (answer.kind === 'done') return
   const message = new Message('the utility reported an error', new Quotation(answer.text))
   throw new LockstepError(answer.kind === 'unknown' ? 'HSM_UNREACHABLE' : 'WRITE_FAILED', message)
 }
 
-/** Fails the test if the HSMs have rejected a command. A busy or lost HSM leaves the question open. */
+/**
+ * Fails the test if the HSMs have rejected a command. A busy or lost HSM leaves the question open.
+ */
 export function assertDone(answer: UtilityResult): void {
   if (answer.kind === 'unknown' || isBusyResult(answer)) requireDone(answer)
   assert.deepEqual(answer, { kind: 'done' })
 }
 
-/** Runs a command of CloudHSM CLI that only the selftest sends, so that its driver has no method for it. */
+/**
+ * Runs a command of CloudHSM CLI, and returns the data of its answer. It's for the commands that
+ * only the selftest sends, for which the driver has no method.
+ */
 export function runCli(session: HsmSession, target: Target, command: string): Promise<unknown> {
   const { dialog } = session as CliSession
   return dialog.run([target], () => queryData(dialog, target, command))

@@ -23,14 +23,14 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
     otherwise: 'lockstep can overlook a missing key.',
     neededBy: ['keys', 'alternate'],
     test: (testbed) =>
-      withKeys(testbed, [testbed.target], async ({ owner, other }) => {
+      withKeys(testbed, [testbed.target], async ({ owner, otherUser }) => {
         const keys = await owner.list(testbed.target)
         assert.deepEqual(classesOf(keys), ['private-key', 'public-key', 'secret-key'])
         for (const key of keys) {
           assert.equal(key.owner, owner.user.name)
           assert.deepEqual([key.checkValue !== null, key.isOnEveryHsm], [true, true])
         }
-        assert.deepEqual(classesOf(await other.list(testbed.target)), ['public-key'])
+        assert.deepEqual(classesOf(await otherUser.list(testbed.target)), ['public-key'])
       }),
   },
   {
@@ -40,14 +40,17 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
     otherwise: "lockstep can't tell whether the other user has every key.",
     neededBy: ['alternate'],
     test: (testbed) =>
-      withKeys(testbed, [testbed.target], async ({ owner, other, share }) => {
+      withKeys(testbed, [testbed.target], async ({ owner, otherUser, share }) => {
         await share()
-        const [owned, seen] = [await owner.list(testbed.target), await other.list(testbed.target)]
+        const [ownedKeys, sharedKeys] = [
+          await owner.list(testbed.target),
+          await otherUser.list(testbed.target),
+        ]
         assert.deepEqual(
-          seen.map(({ reference }) => reference),
-          owned.map(({ reference }) => reference),
+          sharedKeys.map(({ reference }) => reference),
+          ownedKeys.map(({ reference }) => reference),
         )
-        for (const { isOnEveryHsm, users } of seen)
+        for (const { isOnEveryHsm, users } of sharedKeys)
           assert.ok(isOnEveryHsm && users.every(({ isEverywhere }) => isEverywhere))
       }),
   },
@@ -58,12 +61,12 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
     otherwise: 'Repeating a share that only some HSMs have can damage it.',
     neededBy: ['alternate'],
     test: (testbed) =>
-      withKeys(testbed, [testbed.target], async ({ owner, other, share }) => {
+      withKeys(testbed, [testbed.target], async ({ owner, otherUser, share }) => {
         const shared = await share()
-        const before = [await owner.list(testbed.target), await other.list(testbed.target)]
-        for (const key of shared) await owner.keys.share(testbed.target, key, other.user, SEND)
+        const before = [await owner.list(testbed.target), await otherUser.list(testbed.target)]
+        for (const key of shared) await owner.keys.share(testbed.target, key, otherUser.user, SEND)
         assert.deepEqual(
-          [await owner.list(testbed.target), await other.list(testbed.target)],
+          [await owner.list(testbed.target), await otherUser.list(testbed.target)],
           before,
         )
       }),
@@ -82,8 +85,8 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
         for (const key of originals)
           assertDone(await owner.keys.replicate(testbed.target, testbed.clone, key, SEND))
         assert.deepEqual(
-          (await owner.list(testbed.clone)).map(comparable),
-          originals.map(comparable),
+          (await owner.list(testbed.clone)).map(comparedFieldsOf),
+          originals.map(comparedFieldsOf),
         )
       }),
   },
@@ -94,15 +97,19 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
     otherwise: "Users with whom a key is shared can't use its copy.",
     neededBy: ['keys'],
     test: (testbed) =>
-      withKeys(testbed, [testbed.target, testbed.clone], async ({ other, share, replicate }) => {
-        await share()
-        await replicate()
-        assert.deepEqual(classesOf(await other.list(testbed.clone)), [
-          'private-key',
-          'public-key',
-          'secret-key',
-        ])
-      }),
+      withKeys(
+        testbed,
+        [testbed.target, testbed.clone],
+        async ({ otherUser, share, replicate }) => {
+          await share()
+          await replicate()
+          assert.deepEqual(classesOf(await otherUser.list(testbed.clone)), [
+            'private-key',
+            'public-key',
+            'secret-key',
+          ])
+        },
+      ),
   },
   {
     id: 'copy-twice',
@@ -124,14 +131,16 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
 interface KeyUser {
   readonly user: HsmUserRef
   readonly keys: KeyCommands
-  /** Lists only the test's own keys, sorted by class. A cluster may have other users' public keys. */
+  /**
+   * Lists only the test's own keys, sorted by class. A cluster may have other users' public keys.
+   */
   list(target: Target): Promise<TokenKey[]>
 }
 
 /** Two new users, and the steps that prepare a test. The steps return their keys, or throw. */
-interface KeyLab {
+interface KeyFixture {
   readonly owner: KeyUser
-  readonly other: KeyUser
+  readonly otherUser: KeyUser
   /** Shares the secret key and the private key with the other user. */
   share(): Promise<TokenKey[]>
   /** Copies all three keys to the clone. */
@@ -139,23 +148,24 @@ interface KeyLab {
 }
 
 /**
- * Creates two users on `targets`, and a secret key and a pair on the first cluster. Then it runs `check`.
- * The lab deletes the keys before the users, since a user who owns keys can't be deleted.
+ * Creates two users on `targets`, and a secret key and a pair on the first cluster. Then it runs
+ * `check`. The testbed deletes the keys before the users, since a user who owns keys can't be
+ * deleted.
  */
 async function withKeys(
   testbed: HsmTestbed,
   targets: Target[],
-  check: (keyLab: KeyLab) => Promise<void>,
+  check: (fixture: KeyFixture) => Promise<void>,
 ): Promise<void> {
   const { target } = testbed
   const [ownerCredential, otherCredential] = await createUsers(testbed, targets)
   const label = `${ownerCredential.user.name}_key`
   const owner = await openAs(testbed, targets, ownerCredential, label)
-  const other = await openAs(testbed, targets, otherCredential, label)
+  const otherUser = await openAs(testbed, targets, otherCredential, label)
 
   async function share(): Promise<TokenKey[]> {
     const keys = (await owner.list(target)).filter(({ keyClass }) => keyClass !== 'public-key')
-    for (const key of keys) requireDone(await owner.keys.share(target, key, other.user, SEND))
+    for (const key of keys) requireDone(await owner.keys.share(target, key, otherUser.user, SEND))
     return keys
   }
   async function replicate(): Promise<TokenKey[]> {
@@ -165,15 +175,17 @@ async function withKeys(
     return keys
   }
 
-  for (const one of targets) testbed.defer(() => deleteKeys(testbed, one, ownerCredential, label))
+  for (const keyTarget of targets)
+    testbed.defer(() => deleteKeys(testbed, keyTarget, ownerCredential, label))
   for (const command of [
     `key generate-symmetric aes --label ${label} --key-length-bytes 32`,
     `key generate-asymmetric-pair ec --curve secp256r1 --public-label ${label} --private-label ${label} --private-attributes id=0x01`,
   ])
     await runCli(owner.session, target, command)
-  await check({ owner, other, share, replicate })
+  await check({ owner, otherUser, share, replicate })
 }
 
+/** Creates two crypto users on the first target, and copies them to the others. */
 async function createUsers(
   testbed: HsmTestbed,
   targets: Target[],
@@ -193,6 +205,7 @@ async function createUsers(
   return credentials
 }
 
+/** Opens a session in which a user is logged in on all targets, and lists the keys with `label`. */
 async function openAs(
   testbed: HsmTestbed,
   targets: Target[],
@@ -203,8 +216,8 @@ async function openAs(
   for (const target of targets) await logInToTestbed(session, target, credential)
   const keys = session.keys as KeyCommands
   async function list(target: Target): Promise<TokenKey[]> {
-    const own = (await keys.list(target)).filter((key) => key.label === label)
-    return own.sort((a, b) => a.keyClass.localeCompare(b.keyClass))
+    const testKeys = (await keys.list(target)).filter((key) => key.label === label)
+    return testKeys.sort((a, b) => a.keyClass.localeCompare(b.keyClass))
   }
   return { user: credential.user, session, keys, list }
 }
@@ -213,7 +226,10 @@ const KEY_REFERENCES = z.object({
   matched_keys: z.array(z.object({ 'key-reference': z.string().regex(/^0x[\da-f]+$/i) })),
 })
 
-/** This uses neither the test's session nor the driver's listing, since either may be what has failed. */
+/**
+ * Deletes the keys with this label. It uses neither the test's session nor the driver's listing,
+ * since either may be what has failed.
+ */
 async function deleteKeys(
   testbed: HsmTestbed,
   target: Target,
@@ -233,6 +249,6 @@ function classesOf(keys: readonly TokenKey[]): string[] {
 }
 
 /** Returns what `keys sync` needs to be the same in a copy. */
-function comparable({ identity, uses, owner, isOnEveryHsm }: TokenKey) {
+function comparedFieldsOf({ identity, uses, owner, isOnEveryHsm }: TokenKey) {
   return { identity, uses, owner, isOnEveryHsm }
 }

@@ -20,13 +20,14 @@ import { SECRET_ASSUMPTIONS } from './secret-assumptions.js'
 import type { SecretTestbed, TestRegions } from './secret-testbed.js'
 
 /** The flags of `selftest` that decide what is tested. */
-interface Choices {
+interface SelftestFlags {
   readonly cluster: readonly ClusterRef[]
   readonly region?: readonly RegionName[] | undefined
   readonly only?: readonly string[] | undefined
   readonly profile?: string | undefined
 }
 
+/** The tests that a selftest would run, and where it would run them. */
 export interface SelftestPlan {
   readonly clusters: TestClusters
   readonly regions: TestRegions
@@ -34,20 +35,25 @@ export interface SelftestPlan {
   /** The ARN of the signed-in identity. */
   readonly caller: string
   readonly simulated: boolean
-  /** The families of lockstep.yaml that use these clusters, which may therefore be in production. */
+  /**
+   * The families of lockstep.yaml that use these clusters, which may therefore be in production.
+   */
   readonly families: readonly string[]
-  /** The names of all test users and keys begin with this. */
+  /** The prefix of the names of all test users and keys. */
   readonly prefix: string
   readonly hsmTests: readonly Assumption<HsmTestbed>[]
   readonly secretTests: readonly Assumption<SecretTestbed>[]
 }
 
-/** @throws {LockstepError} `USAGE`, `CLUSTER_UNUSABLE`, `NOT_A_CLONE`, and as `findClusters` does */
-export async function planSelftest(aws: Aws, choices: Choices): Promise<SelftestPlan> {
-  const { cluster: refs, region: named, only } = choices
-  if (refs.length > 2 || (named?.length ?? 0) > 2)
+/**
+ * Finds the named clusters, checks that they can be tested, and chooses the tests.
+ * @throws {LockstepError} `USAGE`, `CLUSTER_UNUSABLE`, `NOT_A_CLONE`, and as `findClusters` does
+ */
+export async function planSelftest(aws: Aws, flags: SelftestFlags): Promise<SelftestPlan> {
+  const { cluster: refs, region: namedRegions, only } = flags
+  if (refs.length > 2 || (namedRegions?.length ?? 0) > 2)
     throw new LockstepError('USAGE', 'the selftest takes at most two clusters and two Regions')
-  const clusters = await findClusters(aws, refs, choices.profile)
+  const clusters = await findClusters(aws, refs, flags.profile)
   requireClones(clusters)
   for (const cluster of clusters) {
     if (isCold(cluster))
@@ -65,7 +71,7 @@ export async function planSelftest(aws: Aws, choices: Choices): Promise<Selftest
     )
 
   const scope = { region: clusters[0].region, profile: clusters[0].profile ?? undefined }
-  const names = new Set(named ?? clusters.map(({ region }) => region))
+  const names = new Set(namedRegions ?? clusters.map(({ region }) => region))
   const [first = scope, ...others] = [...names].map((region) => ({ ...scope, region }))
   return {
     clusters,
@@ -75,8 +81,8 @@ export async function planSelftest(aws: Aws, choices: Choices): Promise<Selftest
     simulated: await aws.isSimulated(scope),
     families: await findFamilies(clusters),
     prefix: `selftest_${randomBytes(4).toString('hex')}_`,
-    hsmTests: select(HSM_ASSUMPTIONS[utility], only),
-    secretTests: select(SECRET_ASSUMPTIONS, only),
+    hsmTests: selectTests(HSM_ASSUMPTIONS[utility], only),
+    secretTests: selectTests(SECRET_ASSUMPTIONS, only),
   }
 }
 
@@ -86,8 +92,8 @@ export function assumptionsOf(utility: UtilityName): Assumption[] {
 }
 
 /**
- * Returns exactly these clusters. Unlike other commands, the selftest never adds their clones, since a
- * test cluster may have been cloned from production.
+ * Returns exactly these clusters. Unlike other commands, the selftest never adds their clones,
+ * since a test cluster may have been cloned from production.
  * @throws {LockstepError} `CLUSTER_NOT_FOUND`, or one of the `AWS_` codes
  */
 export async function findClusters(
@@ -102,7 +108,10 @@ export async function findClusters(
   return [first, ...others]
 }
 
-/** The selftest needs no settings, so a missing or invalid file is no error. */
+/**
+ * Returns the names of the families in lockstep.yaml that have one of these clusters. The selftest
+ * needs no settings, so a missing or invalid file is no error.
+ */
 async function findFamilies(clusters: TestClusters): Promise<string[]> {
   const file = await catchExpected(readSettingsFile(undefined))
   if (file instanceof LockstepError) return []
@@ -113,10 +122,10 @@ async function findFamilies(clusters: TestClusters): Promise<string[]> {
 }
 
 /** Returns the tests that `--only` names, with their prerequisites. */
-function select<L>(
-  all: readonly Assumption<L>[],
+function selectTests<T>(
+  all: readonly Assumption<T>[],
   only?: readonly string[],
-): readonly Assumption<L>[] {
+): readonly Assumption<T>[] {
   if (only === undefined) return all
   const last = all.findLastIndex(({ id }) => only.includes(id))
   return all

@@ -9,7 +9,7 @@ import { MASK } from '../core/text/redactor.js'
 import { VERSION } from '../core/version.js'
 import { Transcript } from '../hsm/api/transcript.js'
 import type { Turn } from '../hsm/pty/terminal-driver.js'
-import { anonymizer } from './anonymize.js'
+import { createAnonymizer } from './anonymize.js'
 import type { TestClusters } from './hsm-testbed.js'
 import type { SelftestPlan } from './plan.js'
 import type { SelftestResult, TestResult } from './verdict.js'
@@ -19,13 +19,14 @@ const HEADER = `# The report of lockstep selftest, in YAML. It has no passwords,
 # public keys under "names". An answer that repeats appears once, and then as *a1 or the like.
 `
 
-const WITHHELD = `# The transcript is left out, because it would have given a password away. Give the test cluster's
+const HEADER_WITHOUT_TRANSCRIPT = `# The transcript is left out, because it would have given a password away. Give the test cluster's
 # admin a random password, and run the selftest again.
 `
 
 /** A user's name or a key's label, in CloudHSM CLI's JSON or in a row of CMU's `listUsers`. */
 const NAME = /(?<="(?:username|label)": ?")[^"]+|(?<=\b(?:CO|CU|AU|PCO) {2,40})\S+/g
 
+/** The contents of the file that `selftest --out` writes as YAML. */
 export interface SelftestReport {
   readonly simulated: boolean
   readonly utility: UtilityName
@@ -34,13 +35,16 @@ export interface SelftestReport {
   readonly tests: readonly (Pick<TestResult, 'id' | 'outcome'> & {
     readonly detail: string | undefined
   })[]
-  /** The cluster's own users and key labels, so that a person needn't search the transcript for them. */
+  /**
+   * The cluster's own users and key labels, so that a person needn't search the transcript for
+   * them.
+   */
   readonly names: readonly string[]
   readonly cleanUpErrors: readonly string[]
   readonly transcript: readonly RecordedTest[]
 }
 
-/** All that one test of the HSMs has seen. */
+/** What AWS and the utility have answered during one test of the HSMs. */
 export interface RecordedTest {
   readonly id: string
   readonly prefix: string
@@ -51,7 +55,10 @@ export interface RecordedTest {
   readonly sessions: { readonly turns: Turn[]; readonly exitCode: number | null }[]
 }
 
-/** The fields of a cluster that the tests and the drivers read. Its certificate and tags stay private. */
+/**
+ * The fields of a cluster that the tests and the drivers read. Its certificate and tags stay
+ * private.
+ */
 type RecordedCluster = Pick<
   Cluster,
   'clusterId' | 'region' | 'certificateFingerprint' | 'leavingHsmIds'
@@ -65,18 +72,22 @@ export class Recording {
   utilityVersion: string | null = null
   readonly #tests: RecordedTest[] = []
 
-  /** Files all that follows under this test. */
+  /** Starts the recording of a test. Later listings and sessions belong to it. */
   beginTest(test: Pick<RecordedTest, 'id' | 'prefix' | 'admin'>, clusters: TestClusters): void {
     this.#takeSessions()
     this.#tests.push({ ...test, listings: [], sessions: [] })
     this.addListing(clusters)
   }
 
+  /** Adds the clusters, as AWS has just listed them, to the current test. */
   addListing(clusters: TestClusters): void {
-    this.#tests.at(-1)?.listings.push(clusters.map(toRecorded))
+    this.#tests.at(-1)?.listings.push(clusters.map(toRecordedCluster))
   }
 
-  /** Returns the text of the report. */
+  /**
+   * Returns the anonymized report as YAML. If that would give a password away, it returns only the
+   * versions and the tests' outcomes.
+   */
   format({ simulated, utility, clusters, prefix }: SelftestPlan, result: SelftestResult): string {
     this.#takeSessions()
     const names = this.#tests
@@ -101,21 +112,27 @@ export class Recording {
       cleanUpErrors: result.cleanUpErrors.map(describeError),
       transcript: this.#tests,
     }
-    const text = stringify(prepareForPublic(report), { lineWidth: 0 })
+    const text = stringify(anonymizeReport(report), { lineWidth: 0 })
     if (!text.includes(MASK)) return HEADER + text
     // A mask in a known text, as in "Enter [secret]:", shows what it hides.
     const tests = result.tests.map(({ id, outcome }) => ({ id, outcome }))
-    return WITHHELD + stringify({ simulated, utility, versions: report.versions, tests })
+    return (
+      HEADER_WITHOUT_TRANSCRIPT +
+      stringify({ simulated, utility, versions: report.versions, tests })
+    )
   }
 
-  /** A test has ended all of its sessions before the next begins. */
+  /**
+   * Moves the utility's sessions from the transcript to the current test. A test has ended all of
+   * its sessions before the next begins.
+   */
   #takeSessions(): void {
     for (const { program } of this.transcript.runs.splice(0))
       this.#tests.at(-1)?.sessions.push({ turns: program.turns(), exitCode: program.exitCode })
   }
 }
 
-function toRecorded({
+function toRecordedCluster({
   clusterId,
   region,
   certificateFingerprint,
@@ -136,17 +153,20 @@ function detailOf(test: TestResult): string | undefined {
   return test.outcome === 'skipped' ? test.reason : describeError(test.error)
 }
 
-/** An error of the sign-in names a profile, which may be named after anything. */
+/**
+ * Returns an error's message, or only the code of a failed sign-in. That message names a profile,
+ * which could identify the customer.
+ */
 function describeError({ code, message }: LockstepError): string {
   return code === 'AWS_SIGN_IN_FAILED' ? code : message
 }
 
 /**
- * Anonymizes every text. Equal objects become the same object, which YAML writes only once, so that a
- * person has less to read before sharing the report.
+ * Anonymizes every text. Equal objects become the same object, which YAML writes only once, so that
+ * a person has less to read before sharing the report.
  */
-function prepareForPublic(report: SelftestReport): unknown {
-  const anonymize = anonymizer()
+function anonymizeReport(report: SelftestReport): unknown {
+  const anonymize = createAnonymizer()
   const objects = new Map<string, unknown>()
   return JSON.parse(JSON.stringify(report), (_, value) => {
     if (typeof value === 'string') return anonymize(value)

@@ -9,7 +9,7 @@ import type { SecretTestbed } from './secret-testbed.js'
 
 const RACES = 5
 /** The commands that keep a state in Secrets Manager. */
-const WITH_STATE = ['check', 'change', 'alternate', 'keys'] as const
+const GROUPS_WITH_STATE = ['check', 'change', 'alternate', 'keys'] as const
 
 /** What lockstep assumes about Secrets Manager. The sources are pages of its API reference. */
 export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
@@ -18,14 +18,14 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
     claim: 'A secret can exist without a value',
     basis: 'documented: CreateSecret, PutSecretValue',
     otherwise: "lockstep can't use the secrets that init creates.",
-    neededBy: WITH_STATE,
+    neededBy: GROUPS_WITH_STATE,
     isPrerequisite: true,
     async test(testbed) {
       const secret = await testbed.create()
       assert.equal(await secret.read(), null)
       assert.equal((await secret.describe()).isEmpty, true)
       await secret.put(version(1, 'first'))
-      assert.equal(await testbed.textOf(secret), 'first')
+      assert.equal(await testbed.readSettledText(secret), 'first')
       assert.equal((await secret.describe()).isEmpty, false)
     },
   },
@@ -34,12 +34,12 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
     claim: 'A read shows a write within 5 seconds',
     basis: 'assumed: PutSecretValue documents the ID, but no time',
     otherwise: 'A run can go on after another run has taken over from it.',
-    neededBy: WITH_STATE,
+    neededBy: GROUPS_WITH_STATE,
     async test(testbed) {
       const secret = await testbed.create()
       for (const next of [version(1, 'first'), version(2, 'second')]) {
         await secret.put(next)
-        assert.equal(await testbed.textOf(secret), next.text.reveal())
+        assert.equal(await testbed.readSettledText(secret), next.text.reveal())
         assert.equal((await secret.read())?.id, next.id)
       }
     },
@@ -49,12 +49,12 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
     claim: "A ClientRequestToken can't be reused for another value",
     basis: 'documented: PutSecretValue',
     otherwise: "Two runs can overwrite each other's state, and lose a password.",
-    neededBy: WITH_STATE,
+    neededBy: GROUPS_WITH_STATE,
     async test(testbed) {
       const secret = await testbed.create()
       for (const token of [1, 2, 3]) await secret.put(version(token, `text ${token}`))
       for (const token of [3, 2, 1]) assert.equal(await secret.put(version(token, 'other')), false)
-      assert.equal(await testbed.textOf(secret), 'text 3')
+      assert.equal(await testbed.readSettledText(secret), 'text 3')
     },
   },
   {
@@ -62,14 +62,14 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
     claim: 'Only one of several racing writes with the same token succeeds',
     basis: 'assumed: PutSecretValue says nothing of races',
     otherwise: 'Two runs that start together can both change the HSMs.',
-    neededBy: WITH_STATE,
+    neededBy: GROUPS_WITH_STATE,
     async test(testbed) {
       const secret = await testbed.create()
       for (let race = 1; race <= RACES; race++) {
         const texts = [...'abc'].map((writer) => `${writer}${race}`)
         const hasWon = await Promise.all(texts.map((text) => secret.put(version(race, text))))
         const winners = texts.filter((_, index) => hasWon[index])
-        assert.deepEqual(winners, [await testbed.textOf(secret)])
+        assert.deepEqual(winners, [await testbed.readSettledText(secret)])
       }
     },
   },
@@ -78,13 +78,13 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
     claim: 'Repeating an earlier write changes nothing',
     basis: 'documented: PutSecretValue',
     otherwise: 'A retry can bring an outdated state or password back.',
-    neededBy: WITH_STATE,
+    neededBy: GROUPS_WITH_STATE,
     async test(testbed) {
       const secret = await testbed.create()
       for (const token of [1, 2, 3]) await secret.put(version(token, `text ${token}`))
       for (const token of [3, 2, 1]) {
         assert.equal(await secret.put(version(token, `text ${token}`)), true)
-        assert.equal(await testbed.textOf(secret), 'text 3')
+        assert.equal(await testbed.readSettledText(secret), 'text 3')
       }
     },
   },
@@ -93,13 +93,13 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
     claim: 'A write without a value is rejected',
     basis: "seen: Terraform's users report InvalidRequestException",
     otherwise: "lockstep's test for write access can damage an empty secret.",
-    neededBy: WITH_STATE,
+    neededBy: GROUPS_WITH_STATE,
     async test(testbed) {
       const secret = await testbed.create()
       const client = await testbed.aws.secretsManager(secret.scope)
       await assert.rejects(client.send(new PutSecretValueCommand({ SecretId: secret.name })))
       await assert.doesNotReject(secret.requireWritable(null))
-      assert.equal(await testbed.textOf(secret), undefined)
+      assert.equal(await testbed.readSettledText(secret), undefined)
     },
   },
   {
@@ -107,7 +107,7 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
     claim: 'AWS checks permissions before it looks at a write',
     basis: 'assumed: AWS documents no order',
     otherwise: 'lockstep notices a missing permission too late, after a login or a change.',
-    neededBy: WITH_STATE,
+    neededBy: GROUPS_WITH_STATE,
     async test(testbed) {
       const secret = await testbed.create()
       await secret.put(version(1, 'first'))
@@ -145,14 +145,17 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
       const { primary, replica } = await testbed.createReplicated()
       await testbed.promote(replica)
       assert.equal((await replica.describe()).primaryRegion, null)
-      assert.equal(await testbed.textOf(replica), 'first')
+      assert.equal(await testbed.readSettledText(replica), 'first')
       await assert.doesNotReject(replica.put(version(2, 'second')))
-      assert.equal(await testbed.textOf(primary), 'first')
+      assert.equal(await testbed.readSettledText(primary), 'first')
     },
   },
 ]
 
-/** The version's ID is a hash, as in the state, and not the UUID that AWS recommends. */
+/**
+ * Returns a version of a secret whose ID depends only on `token`. The ID is a hash, as in the
+ * state, and not the UUID that AWS recommends.
+ */
 function version(token: number, text: string): SecretVersion {
   return { id: sha256Hex(String(token)), text: new Secret(text) }
 }

@@ -12,16 +12,16 @@ import { awsError } from '../aws/errors.js'
 import { AwsSecret } from '../aws/secret.js'
 import { catchExpected, hasCode, LockstepError } from '../core/errors/errors.js'
 import { formatList } from '../core/text/format.js'
-import { Skipped, type Testbed } from './assumption.js'
+import { SkipTestError, type Testbed } from './assumption.js'
 
-/** The names of all test secrets begin with this. */
+/** The prefix of the names of all test secrets. */
 export const SECRET_PREFIX = 'lockstep-selftest/'
 
-/** lockstep's promises assume that reads lag no longer. */
+/** The longest time by which a read may lag behind a write, as lockstep's promises assume. */
 const READ_LAG_MS = 5_000
-/** AWS doesn't say how long it takes until a new replica or policy has effect. */
+/** The wait until a new replica or policy has effect. AWS doesn't say how long that takes. */
 const PROPAGATION_MS = 60_000
-/** Others have measured 40 to 90 s. */
+/** The wait until a secret no longer lists a former replica. Others have measured 40 to 90 s. */
 const REPLICA_REMOVAL_MS = 120_000
 
 const DENY_PUTS = JSON.stringify({
@@ -36,10 +36,16 @@ export type TestRegions = readonly [AwsScope, ...AwsScope[]]
 
 /** Makes the throwaway secrets of one test, and touches no others. */
 export class SecretTestbed implements Testbed {
-  /** A secret is added before the request that creates it, since its answer may get lost. */
+  /**
+   * The secrets that `cleanUp` must delete. A secret is added before the request that creates it,
+   * since its answer may get lost.
+   */
   readonly created = new Set<AwsSecret>()
 
-  /** @param wait gives AWS time to become consistent */
+  /**
+   * Creates a testbed that has no secrets yet.
+   * @param wait gives AWS time to become consistent
+   */
   constructor(
     readonly aws: Aws,
     private readonly regions: TestRegions,
@@ -57,7 +63,7 @@ export class SecretTestbed implements Testbed {
   /** Creates a secret with the text `first`, and its replica. */
   async createReplicated(): Promise<{ primary: AwsSecret; replica: AwsSecret }> {
     const [scope, second] = this.regions
-    if (second === undefined) throw new Skipped('no second --region was given')
+    if (second === undefined) throw new SkipTestError('no second --region was given')
     const { region } = second
     const primary = new AwsSecret(this.aws, scope, newName())
     await this.#create(primary, { SecretString: 'first', AddReplicaRegions: [{ Region: region }] })
@@ -84,8 +90,10 @@ export class SecretTestbed implements Testbed {
     await this.wait(PROPAGATION_MS)
   }
 
-  /** Returns the text of AWSCURRENT, once every earlier write must be visible. */
-  async textOf(secret: AwsSecret): Promise<string | undefined> {
+  /**
+   * Waits until every earlier write must be visible, and returns the text of AWSCURRENT, if any.
+   */
+  async readSettledText(secret: AwsSecret): Promise<string | undefined> {
     await this.wait(READ_LAG_MS)
     return (await secret.read())?.text.reveal()
   }
@@ -97,8 +105,8 @@ export class SecretTestbed implements Testbed {
         this.#delete(secret).catch(() => this.#deleteWithReplica(secret)),
       )
       if (error) {
-        const left = formatList([...this.created].map(({ label }) => label))
-        throw new LockstepError(error.code, error.text, `Delete ${left}.`)
+        const leftovers = formatList([...this.created].map(({ label }) => label))
+        throw new LockstepError(error.code, error.text, `Delete ${leftovers}.`)
       }
       this.created.delete(secret)
     }
@@ -128,7 +136,10 @@ export class SecretTestbed implements Testbed {
     )
   }
 
-  /** AWS deletes no secret that still lists a replica. */
+  /**
+   * Removes a secret's replicas, and then deletes it. AWS deletes no secret that still lists a
+   * replica.
+   */
   async #deleteWithReplica(secret: AwsSecret): Promise<void> {
     const { replicas } = await this.aws.uninterrupted(() => secret.describe())
     if (replicas.length > 0) {
@@ -145,7 +156,7 @@ export class SecretTestbed implements Testbed {
     await this.#delete(secret)
   }
 
-  /** Sends a request that no signal cuts short, so that the lab knows what it has to delete. */
+  /** Sends a request that no signal cuts short, so that the testbed knows what it has to delete. */
   async #call(
     { name, scope }: AwsSecret,
     action: string,

@@ -14,19 +14,22 @@ import { HSM_PORTS } from '../hsm/client-config/installation.js'
 import { findProgram } from '../hsm/driver/program.js'
 import { findUnreachable } from '../hsm/driver/routes.js'
 import { openClient } from '../hsm/open-client.js'
-import { type Assumption, CANCELED, type Observation, runTest, type Testbed } from './assumption.js'
+import { type Assumption, CANCELED, runTest, type Testbed, type TestOutcome } from './assumption.js'
 import { HsmTestbed, type TestbedDependencies, type TestClusters } from './hsm-testbed.js'
 import { findClusters, type SelftestPlan } from './plan.js'
 import { Recording } from './report.js'
 import { SecretTestbed } from './secret-testbed.js'
-import { judge, type SelftestResult, type TestResult } from './verdict.js'
+import { addVerdicts, type SelftestResult, type TestResult } from './verdict.js'
 
 interface SelftestOptions {
   readonly aws: Aws
   readonly io: Io
   readonly admin: HsmUserRef
   readonly adminPasswords: readonly AdminPasswordFlag[]
-  /** Null if nobody is there to ask, which skips the tests that have a manual step. */
+  /**
+   * Asks a person to take a manual step. It's null if nobody is there to ask, which skips the tests
+   * that have such a step.
+   */
   readonly askPerson: TestbedDependencies['askPerson'] | null
   onStart(assumption: Assumption, position: number): void
   onEnd(result: TestResult): void
@@ -57,11 +60,11 @@ export class SelftestRun {
   async run(): Promise<SelftestResult> {
     const { hsmTests, secretTests, regions, utility } = this.plan
     if (hsmTests.length > 0) await this.#testHsms()
-    await this.#runInTurn(
+    await this.#runSequentially(
       secretTests,
       () => new SecretTestbed(this.options.aws, regions, (ms) => this.#wait(ms)),
     )
-    return judge(utility, {
+    return addVerdicts(utility, {
       tests: this.#tests,
       canceled: this.#io.wasInterrupted,
       cleanUpErrors: this.#cleanUpErrors,
@@ -78,7 +81,7 @@ export class SelftestRun {
       transcript: recording.transcript,
     }
     await findProgram(clientOptions)
-    const surroundings: TestbedDependencies = {
+    const dependencies: TestbedDependencies = {
       client: await openClient(clientOptions),
       async reloadClient() {
         this.client = await openClient(clientOptions)
@@ -86,41 +89,42 @@ export class SelftestRun {
       isCutOff: async (target) =>
         (await findUnreachable([target], HSM_PORTS[plan.utility], [])) !== null,
       io: this.#io,
-      adminOf: await this.#readAdminPasswords(),
+      readAdmin: await this.#readAdminPasswords(),
       readClusters: () => this.#readClusters(),
       askPerson: async (step) => (await this.options.askPerson?.(step)) ?? false,
     }
-    await this.#runInTurn(plan.hsmTests, ({ id }) => {
+    await this.#runSequentially(plan.hsmTests, ({ id }) => {
       const prefix = `${plan.prefix}${this.#tests.length}_`
       recording.beginTest({ id, prefix, admin: this.options.admin.name }, this.#clusters)
-      return new HsmTestbed(surroundings, this.#clusters, prefix)
+      return new HsmTestbed(dependencies, this.#clusters, prefix)
     })
     // If the utility can't start, the first test has said so.
-    recording.utilityVersion = await surroundings.client.readVersion().catch(() => null)
+    recording.utilityVersion = await dependencies.client.readVersion().catch(() => null)
   }
 
-  async #runInTurn<L extends Testbed>(
-    assumptions: readonly Assumption<L>[],
-    openLab: (assumption: Assumption<L>) => L,
+  /** Runs tests one after the other, each on a new testbed, and collects their results. */
+  async #runSequentially<T extends Testbed>(
+    assumptions: readonly Assumption<T>[],
+    createTestbed: (assumption: Assumption<T>) => T,
   ): Promise<void> {
     let blockedBy: string | null = null
     for (const assumption of assumptions) {
       const skipped = this.#findReasonToSkip(assumption, blockedBy)
       if (skipped) {
-        this.#add(assumption, skipped)
+        this.#addResult(assumption, skipped)
         continue
       }
       this.options.onStart(assumption, this.#tests.length + 1)
-      const testbed = openLab(assumption)
-      const { observation, cleanUpError } = await runTest(assumption, testbed, this.#io)
-      this.#add(assumption, observation)
+      const testbed = createTestbed(assumption)
+      const { testOutcome, cleanUpError } = await runTest(assumption, testbed, this.#io)
+      this.#addResult(assumption, testOutcome)
       this.#chores.push(...(testbed.chores ?? []))
       if (cleanUpError) this.#cleanUpErrors.push(cleanUpError)
-      if (cleanUpError || blocksLaterTests(assumption, observation)) blockedBy = assumption.id
+      if (cleanUpError || blocksLaterTests(assumption, testOutcome)) blockedBy = assumption.id
     }
   }
 
-  #findReasonToSkip({ manualStep }: Assumption, blockedBy: string | null): Observation | null {
+  #findReasonToSkip({ manualStep }: Assumption, blockedBy: string | null): TestOutcome | null {
     if (this.#io.wasInterrupted) return CANCELED
     if (blockedBy) return { outcome: 'skipped', reason: `the test "${blockedBy}" had an error` }
     if (manualStep && this.options.askPerson === null)
@@ -128,14 +132,14 @@ export class SelftestRun {
     return null
   }
 
-  #add({ id, claim, basis, otherwise }: Assumption, observation: Observation): void {
-    const result = { id, claim, basis, otherwise, ...observation }
+  #addResult({ id, claim, basis, otherwise }: Assumption, testOutcome: TestOutcome): void {
+    const result = { id, claim, basis, otherwise, ...testOutcome }
     this.#tests.push(result)
     this.options.onEnd(result)
   }
 
   /** Reads the passwords before the first test, so that no prompt comes in the middle of one. */
-  async #readAdminPasswords(): Promise<TestbedDependencies['adminOf']> {
+  async #readAdminPasswords(): Promise<TestbedDependencies['readAdmin']> {
     const { aws, io, admin, adminPasswords } = this.options
     const clusters = this.plan.clusters.map(({ clusterId, region, profile }) => ({
       clusterId,
@@ -150,7 +154,7 @@ export class SelftestRun {
     })
     for (const cluster of clusters) await passwords.read(cluster)
     return async ({ clusterId }) => {
-      const cluster = clusters.find((one) => one.clusterId === clusterId)
+      const cluster = clusters.find((candidate) => candidate.clusterId === clusterId)
       if (cluster === undefined) throw new Error(`${clusterId} isn't part of the plan`)
       return { user: admin, password: await passwords.read(cluster) }
     }
@@ -177,8 +181,11 @@ export class SelftestRun {
   }
 }
 
-/** After a refusal of the admin, each further test would cost it another failed login. */
-function blocksLaterTests({ isPrerequisite }: Assumption, observation: Observation): boolean {
-  if (isPrerequisite) return observation.outcome !== 'passed'
-  return 'error' in observation && hasCode(observation.error, 'ADMIN_REFUSED')
+/**
+ * Tells whether the later tests must be skipped, because a prerequisite hasn't passed or the admin
+ * was refused. After a refusal, each further test would cost the admin another failed login.
+ */
+function blocksLaterTests({ isPrerequisite }: Assumption, testOutcome: TestOutcome): boolean {
+  if (isPrerequisite) return testOutcome.outcome !== 'passed'
+  return 'error' in testOutcome && hasCode(testOutcome.error, 'ADMIN_REFUSED')
 }

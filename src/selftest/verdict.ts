@@ -4,30 +4,37 @@ import { EXIT, type LockstepError } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import type { UtilityName } from '../core/model/utility.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
-import { type Assumption, type CommandGroup, EVERY_GROUP, type Observation } from './assumption.js'
+import { type Assumption, type CommandGroup, EVERY_GROUP, type TestOutcome } from './assumption.js'
 import { assumptionsOf } from './plan.js'
 
-export type TestResult = Pick<Assumption, 'id' | 'claim' | 'basis' | 'otherwise'> & Observation
+/** An assumption's texts, with the outcome of its test. */
+export type TestResult = Pick<Assumption, 'id' | 'claim' | 'basis' | 'otherwise'> & TestOutcome
 
-/** Commands are safe only if every test that they rest on has run and passed. */
+/**
+ * The verdict on a group of commands. Commands are safe only if every test that they rest on has
+ * run and passed.
+ */
 type Safety = 'safe' | 'not safe' | 'not proven'
 
 /** What `selftest --json` prints. */
 export interface SelftestResult {
   readonly verdicts: readonly { readonly group: CommandGroup; readonly safety: Safety }[]
-  /** The tests that `--only` has left out aren't listed. */
+  /** The result of each test, except for those that `--only` has left out. */
   readonly tests: readonly TestResult[]
   readonly canceled: boolean
-  /** Their remedies name the users, keys or secrets that may be left. */
+  /** The errors of cleaning up. Their remedies name the users, keys or secrets that may be left. */
   readonly cleanUpErrors: readonly LockstepError[]
-  /** What a person has set up for a test, and has yet to undo. */
+  /** The steps with which a person has yet to undo what they set up for a test. */
   readonly chores: readonly Step[]
 }
 
-const NEED_KEYS: readonly CommandGroup[] = ['keys', 'alternate']
+const GROUPS_WITH_KEYS: readonly CommandGroup[] = ['keys', 'alternate']
 
-/** Adds a verdict for each group of commands that the utility supports. */
-export function judge(utility: UtilityName, run: Omit<SelftestResult, 'verdicts'>): SelftestResult {
+/** Returns a run's results with a verdict for each group of commands that the utility supports. */
+export function addVerdicts(
+  utility: UtilityName,
+  run: Omit<SelftestResult, 'verdicts'>,
+): SelftestResult {
   function safetyOf(group: CommandGroup): Safety {
     const outcomes = assumptionsOf(utility)
       .filter(({ neededBy }) => neededBy.includes(group))
@@ -36,7 +43,7 @@ export function judge(utility: UtilityName, run: Omit<SelftestResult, 'verdicts'
     return outcomes.every((outcome) => outcome === 'passed') ? 'safe' : 'not proven'
   }
   const verdicts = EVERY_GROUP.filter(
-    (group) => capabilitiesOf(utility).listsKeys || !NEED_KEYS.includes(group),
+    (group) => capabilitiesOf(utility).listsKeys || !GROUPS_WITH_KEYS.includes(group),
   ).map((group) => ({ group, safety: safetyOf(group) }))
   return { verdicts, ...run }
 }

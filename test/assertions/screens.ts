@@ -11,7 +11,7 @@ import { stepLines } from '../../src/core/errors/step.js'
 import type { RerunResult } from '../../src/core/io/io.js'
 import { projectPath } from '../harness/project.js'
 
-/** Returns a screen as a pipe gets it. */
+/** Returns a screen as plain text, as it's printed to a pipe. */
 export function textOf(lines: readonly Block[]): string {
   return drawLines(lines, NO_GLOBAL_FLAGS).join('\n')
 }
@@ -37,19 +37,22 @@ export function commandsIn(shown: readonly Block[] | Step | null): string[] {
   return lines.filter(isCommand).map((command) => formatCommand(command, NO_GLOBAL_FLAGS))
 }
 
-/** Returns a step as a pipe gets it. */
+/** Returns a step as plain text, as it's printed to a pipe. */
 export function stepText(step: Step | null | undefined): string {
   return textOf(stepLines(step ?? null))
 }
 
-/** Stands for `Io.rerun` outside the real program. It prints as `lockstep again`. */
+/**
+ * Returns a stand-in for the result of `Io.rerun`. Its command prints as `lockstep again`, with the
+ * added flags.
+ */
 export function again(added: FlagValues = {}): Extract<RerunResult, { type: 'command' }> {
   return { type: 'command', command: new LockstepCommand('again' as CommandName, added) }
 }
 
 /**
- * Checks that what a terminal of 80 columns shows from `verdict` on fits its 24 rows, with the shell's
- * prompt, and has at most 70 words outside its table.
+ * Checks that what a terminal of 80 columns shows from `verdict` on fits its 24 rows, with the
+ * shell's prompt, and has at most 70 words outside its table.
  */
 export function expectAtAGlance(shown: string, verdict: RegExp): void {
   assert.match(shown, verdict)

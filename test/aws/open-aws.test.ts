@@ -19,7 +19,7 @@ import { startCluster } from '../../src/dr/failover/cold-start.js'
 import { openFamily } from '../../src/family/context/family.js'
 import { parseSettings } from '../../src/family/settings/settings-file.js'
 import { errorOf } from '../assertions/errors.js'
-import { RecordingOperator } from '../harness/io.js'
+import { RecordingIo } from '../harness/io.js'
 import { A, settingsOf } from '../world/layout.js'
 import { at, listenOnLoopback, startAwsBehindProxy, useAwsEnvironment } from './stand-ins.js'
 
@@ -29,7 +29,7 @@ const PERSON = 'arn:aws:sts::111122223333:assumed-role/AWSReservedSSO_Hsm_0123/a
 const KEYS = '[profile keys]\naws_access_key_id = PROFILE\naws_secret_access_key = TEST-SECRET-keys'
 const MFA = `[profile mfa]\nrole_arn = ${ROLE}\nsource_profile = keys\nmfa_serial = device`
 const home = useAwsEnvironment()
-let io: RecordingOperator
+let io: RecordingIo
 let aws: Aws
 
 beforeEach(() => {
@@ -43,7 +43,7 @@ afterEach(() => {
 })
 
 function open(...answers: string[]): void {
-  io = new RecordingOperator(answers)
+  io = new RecordingIo(answers)
   aws = openAws(io)
 }
 

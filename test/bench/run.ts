@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { type Started, startBin } from '../harness/lockstep.js'
+import { type RunningProgram, spawnProgram } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
 import { readSecretValue } from '../harness/read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from '../harness/simulator.js'
@@ -313,7 +313,11 @@ async function timeLogins(fleet: RunningFleet, line: string, hsms: number): Prom
  * Times a program that must copy the source's first `count` keys to the four other HSMs, which have
  * none.
  */
-async function timeCopies(fleet: RunningFleet, count: number, run: () => Started): Promise<number> {
+async function timeCopies(
+  fleet: RunningFleet,
+  count: number,
+  run: () => RunningProgram,
+): Promise<number> {
   const [source = [], , ...before] = fleet.keys()
   deepEqual([source.length, before], [KEYS, [[], [], [], []]])
   const ms = await timeUntilExit(run())
@@ -436,18 +440,18 @@ function clusterId(family: number, index: number): string {
   return `cluster-${digits.replaceAll(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)))}`
 }
 
-function startLockstep(fleet: RunningFleet, line: string, env = {}): Started {
+function startLockstep(fleet: RunningFleet, line: string, env = {}): RunningProgram {
   const args = ['--import', SAVE_MEMORY, projectPath('bin/run.js'), ...line.split(' ')]
   return start(fleet, process.execPath, args, env)
 }
 
-function start(fleet: RunningFleet, program: string, args: string[], env: object): Started {
+function start(fleet: RunningFleet, program: string, args: string[], env: object): RunningProgram {
   const host = { HOME: fleet.dir, TMPDIR: fleet.dir, ADMIN: ADMIN_PASSWORD }
-  return startBin(program, args, { cwd: fleet.dir, env: { ...fleet.env, ...host, ...env } })
+  return spawnProgram(program, args, { cwd: fleet.dir, env: { ...fleet.env, ...host, ...env } })
 }
 
 /** Returns the milliseconds until a program that has just started exits with 0. */
-async function timeUntilExit({ ended }: Started): Promise<number> {
+async function timeUntilExit({ ended }: RunningProgram): Promise<number> {
   const startedAt = performance.now()
   const { exitCode, stdout, stderr } = await ended
   equal(exitCode, 0, stdout + stderr)

@@ -9,7 +9,7 @@ import { parseHostConfig } from '../../src/hsm/client-config/host-config.js'
 import { routeTargets } from '../../src/hsm/driver/routes.js'
 import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
 import { errorOf } from '../assertions/errors.js'
-import { RecordingOperator } from '../harness/io.js'
+import { RecordingIo } from '../harness/io.js'
 import { skipping } from '../harness/skip.js'
 import { tempFolders } from '../harness/temp-folder.js'
 import { hsmOf, twoClones } from '../hsm/client-config/clusters.js'
@@ -110,7 +110,7 @@ describe('for CloudHSM CLI', () => {
     const listed = [a, { ...b, hsms: a.hsms }]
     const options = {
       utility: 'cloudhsm-cli',
-      io: new RecordingOperator(),
+      io: new RecordingIo(),
       listedClusters: () => listed,
     } as const
     const host = parse({ clusters: [element(a.clusterId, [A2, A3, A4])] })
@@ -133,7 +133,7 @@ describe('for CloudHSM CLI', () => {
     })
     const options = {
       utility: 'cloudhsm-cli',
-      io: new RecordingOperator(),
+      io: new RecordingIo(),
       listedClusters: () => listed,
     } as const
     await expect(

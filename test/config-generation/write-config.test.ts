@@ -12,16 +12,16 @@ import { parseSettings } from '../../src/family/settings/settings-file.js'
 import { expectScreen, textOf } from '../assertions/screens.js'
 import { useAwsEnvironment } from '../aws/stand-ins.js'
 import { fixture, serve } from '../discovery/fixture-regions.js'
-import { RecordingOperator } from '../harness/io.js'
+import { RecordingIo } from '../harness/io.js'
 import { skipping } from '../harness/skip.js'
 
 const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
 const home = useAwsEnvironment()
-let io: RecordingOperator
+let io: RecordingIo
 let aws: Aws
 
 beforeEach(() => {
-  io = new RecordingOperator()
+  io = new RecordingIo()
   aws = openAws(io)
 })
 afterEach(() => nock.cleanAll())

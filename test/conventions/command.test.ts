@@ -52,7 +52,7 @@ test('no sentence has a whole command, which would lack the global flags', () =>
   ).toEqual([])
 })
 
-/** The build fails if one of these mistakes begins to compile. */
+/** Lists mistakes that must not compile. The build fails if one of them does. */
 function _mistakes(findings: Findings, family: FamilyContext): void {
   // @ts-expect-error A finding that isn't a note needs a remedy.
   findings.add('error', 'BEHIND', 'behind')

@@ -58,10 +58,12 @@ describe('a state', () => {
     const world = await rotatedWorld()
     const newer = writeNewer(world, STATE)
     const { code, remedy } = await errorOf(world.change(name, { takeOver: true }))
-    expect([code, stepText(remedy)]).toEqual(['STATE_UNUSABLE', expect.stringContaining('Upgrade')])
+    expect(code).toBe('STATE_UNUSABLE')
+    expect(stepText(remedy)).toContain('Upgrade')
     expect(stepText(remedy)).toMatch(/put-secret-value .*'\{\}'/)
     expect(stepText(remedy)).not.toContain('--take-over')
-    expect([world.cloud.read(EU, STATE), world.calls.hsmWrites]).toEqual([newer, []])
+    expect(world.cloud.read(EU, STATE)).toBe(newer)
+    expect(world.calls.hsmWrites).toEqual([])
   })
 
   test("of a newer format isn't replaced by the admins' rotation, or a run that was under way", async () => {
@@ -124,8 +126,8 @@ describe('a record', () => {
 
 function withAnotherRun(record: IncidentRecord): IncidentRecord {
   const runs = runsOf(record)
-  const endings = [unchangedResult('payments', 'done')]
-  return recordRun(runs, runs[0] ?? record, [], endings, NO_GLOBAL_FLAGS)
+  const results = [unchangedResult('payments', 'done')]
+  return recordRun(runs, runs[0] ?? record, [], results, NO_GLOBAL_FLAGS)
 }
 
 function fixture(file: string): string {

@@ -28,7 +28,7 @@ import { FAILS_WITH } from '../selftest/fails-with.js'
 type Behaviour = Partial<Switches>
 
 /** The switches that other tests run lockstep with, besides the selftest's `FAILS_WITH`. */
-const ELSEWHERE: Record<string, (keyof Switches)[]> = {
+const TESTED_ELSEWHERE: Record<string, (keyof Switches)[]> = {
   'hsm/client-config/own-host.test.ts': ['ownerCertificateChecked'],
   'hsm/programs.test.ts': ['cliConfigOption'],
   'hsm/sessions.test.ts': ['tokenLimit', 'cliConfigInHelp', 'cliLostInHsmInfo'],
@@ -43,17 +43,20 @@ const ELSEWHERE: Record<string, (keyof Switches)[]> = {
   'rotation/change.test.ts': ['sharedUserSeesUsers', 'secretVersionsOverQuota', 'promotedListedMs'],
 }
 
-/** What the tests of this file are run with. */
-const tested: Behaviour[] = []
+/** The switches with which the tests of this file run. */
+const testedSwitches: Behaviour[] = []
 
 afterAll(runUtilitiesInProcess())
 
 test('lockstep is run with every other value of every switch', () => {
-  const behaviours = [...tested, ...Object.values(FAILS_WITH)]
+  const behaviours = [...testedSwitches, ...Object.values(FAILS_WITH)]
   const notRun = (Object.keys(SWITCHES) as (keyof Switches)[]).filter((name) => {
-    if (Object.values(ELSEWHERE).flat().includes(name)) return false
+    if (Object.values(TESTED_ELSEWHERE).flat().includes(name)) return false
     const byDefault = SWITCHES[name].parse(undefined)
-    const values = new Set([byDefault, ...behaviours.map((one) => one?.[name] ?? byDefault)])
+    const values = new Set([
+      byDefault,
+      ...behaviours.map((behaviour) => behaviour?.[name] ?? byDefault),
+    ])
     const type = SWITCHES[name].unwrap()
     return values.size < ('options' in type ? type.options.length : 2)
   })
@@ -99,30 +102,34 @@ for (const [utility, variant] of [
     { cliPromptStream: 'stderr', cliLogNoise: 3, cliDiscovery: false, cliVersion: '5.15.0' },
   ],
 ] as const) {
-  testWith(variant, `${utility} changes, creates and replicates users`, async (behaviour) => {
-    const { a, b, open, openAsAdmin, changed } = await startFleet(utility, { behaviour })
-    const admin = await openAsAdmin(a, b)
-    expect(await admin.setPassword(a, APP, NEW, SEND)).toEqual(DONE)
-    expect(await changed()).toEqual(idsOf(a))
+  testWithSwitches(
+    variant,
+    `${utility} changes, creates and replicates users`,
+    async (behaviour) => {
+      const { a, b, open, openAsAdmin, changed } = await startFleet(utility, { behaviour })
+      const admin = await openAsAdmin(a, b)
+      expect(await admin.setPassword(a, APP, NEW, SEND)).toEqual(DONE)
+      expect(await changed()).toEqual(idsOf(a))
 
-    const added = { type: 'CU', name: 'added' } as const
-    expect(await admin.createUser(a, added, NEW, SEND)).toEqual(DONE)
-    expect(await admin.createUser(a, added, OLD, SEND)).toMatchObject({ kind: 'failed' })
-    expect(findUser(await admin.listUsers(b), added)).toBeUndefined()
-    expect(
-      await admin.replicate(a, b, findUser(await admin.listUsers(a), added) as HsmUser, SEND),
-    ).toEqual(DONE)
-    expect(await changed('CU:added')).toEqual(idsOf(a, b))
+      const added = { type: 'CU', name: 'added' } as const
+      expect(await admin.createUser(a, added, NEW, SEND)).toEqual(DONE)
+      expect(await admin.createUser(a, added, OLD, SEND)).toMatchObject({ kind: 'failed' })
+      expect(findUser(await admin.listUsers(b), added)).toBeUndefined()
+      expect(
+        await admin.replicate(a, b, findUser(await admin.listUsers(a), added) as HsmUser, SEND),
+      ).toEqual(DONE)
+      expect(await changed('CU:added')).toEqual(idsOf(a, b))
 
-    const user = await open([a])
-    expect(await user.login(a, APP, NEW, SEND)).toEqual(DONE)
-    expect(await admin.setPassword(a, APP, OLD, SEND)).toMatchObject({
-      kind: 'refused',
-      reason: 'user-logged-in',
-    })
-    await user.logout()
-    expect(await admin.setPassword(a, APP, OLD, SEND)).toEqual(DONE)
-  })
+      const user = await open([a])
+      expect(await user.login(a, APP, NEW, SEND)).toEqual(DONE)
+      expect(await admin.setPassword(a, APP, OLD, SEND)).toMatchObject({
+        kind: 'refused',
+        reason: 'user-logged-in',
+      })
+      await user.logout()
+      expect(await admin.setPassword(a, APP, OLD, SEND)).toEqual(DONE)
+    },
+  )
 }
 
 for (const [utility, variant, fault, kind] of [
@@ -131,21 +138,29 @@ for (const [utility, variant, fault, kind] of [
   ['cloudhsm-cli', { cliUnreachable: 'fail' }, 'unreachable', 'unreachable'],
   ['cloudhsm-cli', { cliTimeoutMs: 5000 }, 'silent', 'not-responding'],
 ] as const) {
-  testWith(variant, `an HSM that is ${fault} gets ${utility} no session`, async (behaviour) => {
-    const { sim, a, b, open } = await startFleet(utility, { behaviour })
-    await sim.fault(fault, '--hsm', lastHsm(b))
-    const failure = await fastForward(() => failureOf(open([a, b])))
-    expect(failure).toMatchObject({ kind, where: { clusterId: b.clusterId } })
-  })
+  testWithSwitches(
+    variant,
+    `an HSM that is ${fault} gets ${utility} no session`,
+    async (behaviour) => {
+      const { sim, a, b, open } = await startFleet(utility, { behaviour })
+      await sim.fault(fault, '--hsm', lastHsm(b))
+      const failure = await fastForward(() => failureOf(open([a, b])))
+      expect(failure).toMatchObject({ kind, where: { clusterId: b.clusterId } })
+    },
+  )
 }
 
-testWith({ cliAnswersBeforeJoin: 2 }, 'HSMs that join late are waited for', async (behaviour) => {
-  const { a, openAsAdmin, changed } = await startFleet('cloudhsm-cli', { behaviour })
-  await (await openAsAdmin(a)).setPassword(a, APP, NEW, SEND)
-  expect(await changed()).toEqual(idsOf(a))
-})
+testWithSwitches(
+  { cliAnswersBeforeJoin: 2 },
+  'HSMs that join late are waited for',
+  async (behaviour) => {
+    const { a, openAsAdmin, changed } = await startFleet('cloudhsm-cli', { behaviour })
+    await (await openAsAdmin(a)).setPassword(a, APP, NEW, SEND)
+    expect(await changed()).toEqual(idsOf(a))
+  },
+)
 
-testWith(
+testWithSwitches(
   { tokenSeconds: 100, cliTokenNumbers: 'plain' },
   'the time that a quorum token has left is read',
   async (behaviour) => {
@@ -155,7 +170,7 @@ testWith(
   },
 )
 
-testWith(
+testWithSwitches(
   { syncUserOfficers: 'same', syncRefusalLine: false },
   'a rotation sets the password where syncUser fails between two admins',
   async (behaviour) => {
@@ -172,7 +187,7 @@ testWith(
   },
 )
 
-testWith(
+testWithSwitches(
   { provisionMs: 3_600_000, startingClusterState: 'UPDATE_IN_PROGRESS' },
   'a rotation changes nothing while a cold cluster is being started',
   async (behaviour) => {
@@ -183,25 +198,24 @@ testWith(
     const aws = new CloudHSMV2(accessTo(host.sim, 'ap-southeast-2'))
     await aws.createHsm({ ClusterId, AvailabilityZone: 'ap-southeast-2a' })
     const { exitCode, stderr } = await host.rotate()
-    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('is CREATE_IN_PROGRESS')])
+    expect(stderr).toContain('is CREATE_IN_PROGRESS')
+    expect(exitCode).toBe(3)
     expect(await host.changed()).not.toContain(true)
   },
 )
 
-testWith(
+testWithSwitches(
   { cliQuorumsNeedLogin: true },
   'doctor quotes the utility, and blames no connection',
   async (behaviour) => {
     await using host = await openHost('two-regions.yaml', behaviour, {})
     const { exitCode, stdout } = await host.doctor()
-    expect([exitCode, stdout]).toEqual([
-      6,
-      expect.stringMatching(/unexpected output.*must be logged in/s),
-    ])
+    expect(stdout).toMatch(/unexpected output.*must be logged in/s)
+    expect(exitCode).toBe(6)
   },
 )
 
-testWith(
+testWithSwitches(
   { posesAsAws: true },
   "a real state isn't kept in the folder of a simulated one",
   async (behaviour) => {
@@ -215,7 +229,7 @@ testWith(
   },
 )
 
-testWith(
+testWithSwitches(
   { cliCopyKeepsReference: false },
   'keys sync recognizes its copies, and a second sync makes no more',
   async (behaviour) => {
@@ -229,7 +243,7 @@ testWith(
   },
 )
 
-testWith(
+testWithSwitches(
   { cliCopyKeepsShares: false },
   'keys sync notices the lost share, and a second sync repairs it',
   async (behaviour) => {
@@ -242,16 +256,19 @@ testWith(
 )
 
 /** Declares a test that gets these switches, and counts them as run. */
-function testWith(
+function testWithSwitches(
   behaviour: Behaviour,
   fact: string,
   body: (behaviour: Behaviour) => Promise<void>,
 ): void {
-  tested.push(behaviour)
+  testedSwitches.push(behaviour)
   test(`with ${JSON.stringify(behaviour)}, ${fact}`, () => body(behaviour))
 }
 
-/** Applications have switched to app_b, and only the source has a key that app_a shares with app_b. */
+/**
+ * Opens a host whose applications have switched to app_b. Only the source has a key that app_a
+ * shares with app_b.
+ */
 async function openHostWithMissingKey(behaviour: Behaviour) {
   const key = { label: 'new', type: 'aes', owner: 'app_a', sharedWith: ['app_b'] }
   const settings = { users: ['app_a', 'app_b'], alternate: true, secret: 'hsm/payments' }

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { expect } from '@jest/globals'
 import { parse } from 'yaml'
 import { testWith } from '../harness/installed.js'
-import { startBin } from '../harness/lockstep.js'
+import { spawnProgram } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
 
 const RELEASE = parse(readFileSync(projectPath('.github/workflows/release.yml'), 'utf8'))
@@ -10,7 +10,7 @@ const RELEASE = parse(readFileSync(projectPath('.github/workflows/release.yml'),
 // actionlint passes the workflows' scripts to shellcheck, but only if that is installed.
 testWith(['actionlint', 'shellcheck'], "actionlint accepts GitHub's workflows", async () => {
   const cwd = projectPath('.github/workflows')
-  const { ended } = startBin('actionlint', readdirSync(cwd), { cwd })
+  const { ended } = spawnProgram('actionlint', readdirSync(cwd), { cwd })
   expect(await ended).toMatchObject({ exitCode: 0, stdout: '' })
 })
 
@@ -28,7 +28,7 @@ testWith('jq', 'a release goes on only from main, and if a reviewer is required'
 async function runGuard(ref: string, gh: string): Promise<number | null> {
   const script = `gh() { ${gh}; }\n${RELEASE.jobs.guard.steps[0].run}`
   const env = { GITHUB_REF: ref }
-  const { ended } = startBin('bash', ['--norc', '-eo', 'pipefail', '-c', script], { env })
+  const { ended } = spawnProgram('bash', ['--norc', '-eo', 'pipefail', '-c', script], { env })
   return (await ended).exitCode
 }
 

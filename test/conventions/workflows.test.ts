@@ -10,7 +10,9 @@ test('the only job of a release that can write comes after the guard, and waits 
   const writers = Object.keys(jobs).filter((name) =>
     Object.values(jobs[name].permissions).includes('write'),
   )
-  expect([on, permissions, writers]).toEqual(['workflow_dispatch', {}, ['publish']])
+  expect(on).toBe('workflow_dispatch')
+  expect(permissions).toEqual({})
+  expect(writers).toEqual(['publish'])
   expect(jobs.publish).toMatchObject({ environment: 'release', needs: ['ci', 'image', 'pack'] })
   expect(jobs.pack.needs).toBe('guard')
 })

@@ -10,18 +10,18 @@ import { discoverClusters, searchProfiles } from '../../src/discovery/discover.j
 import { errorOf } from '../assertions/errors.js'
 import { expectScreen } from '../assertions/screens.js'
 import { at, useAwsEnvironment } from '../aws/stand-ins.js'
-import { RecordingOperator } from '../harness/io.js'
+import { RecordingIo } from '../harness/io.js'
 import { skipping } from '../harness/skip.js'
 import { cloudHsm, coldClone, fixture, serve } from './fixture-regions.js'
 
 const [US, EU] = [at('us-east-1'), at('eu-west-1')]
 const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
 useAwsEnvironment()
-let io: RecordingOperator
+let io: RecordingIo
 let aws: Aws
 
 beforeEach(() => {
-  io = new RecordingOperator()
+  io = new RecordingIo()
   aws = openAws(io)
 })
 afterEach(() => nock.cleanAll())

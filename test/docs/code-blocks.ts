@@ -16,7 +16,10 @@ export function sectionOf(heading: string, page = PAGE): string {
   return sections.find((text) => text.startsWith(`${heading}\n`)) ?? ''
 }
 
-/** Returns a code block under such a heading, as it's printed. */
+/**
+ * Returns the text of a code block under a heading, by default the first in that language.
+ * @throws if there is none
+ */
 export function blockOf(
   heading: string,
   language: string,
@@ -28,8 +31,8 @@ export function blockOf(
 }
 
 /**
- * Returns a variation of a recipe, with the `sh` block of another section in `after-change`. That block
- * replaces the `password get` command, or comes first if there is none.
+ * Returns a variation of a recipe, with the `sh` block of another section in `after-change`. That
+ * block replaces the `password get` command, or comes first if there is none.
  */
 export function variationOf(heading: string, delivery: string): string {
   const recipe = parse(blockOf(heading, 'yaml'))
@@ -42,12 +45,15 @@ export function variationOf(heading: string, delivery: string): string {
 /** Shell code that we print for a hook. */
 export interface PrintedHook {
   readonly file: string
-  /** A `part` is a block that the reader puts into a hook. */
+  /** The hook's name, or `part` for a block that the reader puts into a hook. */
   readonly kind: 'before-change' | 'after-change' | 'part'
   readonly code: string
 }
 
-/** Returns the hooks of all pages and example files, and the parts of hooks that docs/applications.md has. */
+/**
+ * Returns the hooks of all pages and example files, and the parts of hooks that
+ * docs/applications.md has.
+ */
 export function printedHooks(): PrintedHook[] {
   const files = ['docs', 'deploy', 'templates'].flatMap((folder) =>
     readdirSync(projectPath(folder), { recursive: true }).map((name) => `${folder}/${name}`),
@@ -80,7 +86,10 @@ function hooksIn(yaml: string, file: string): PrintedHook[] {
   return hooks
 }
 
-/** An example file shows its hooks in comments, since they are added later. */
+/**
+ * Takes the hooks of an example file out of their comments. They are commented out there, since
+ * users add them later.
+ */
 function uncommentHooks(yaml: string): string {
   return yaml.replace(/# (?=(before|after)-change:| {2})/g, '')
 }

@@ -1,4 +1,4 @@
-// Holds the table in docs/aws-access.md to the calls that the commands make.
+// Compares the table in docs/aws-access.md with the calls that the commands make.
 import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
@@ -29,7 +29,9 @@ const ACCESS = [
 
 const PAGE = readFileSync(projectPath('docs/aws-access.md'), 'utf8')
 
-/** Each command with the first word of its three cells. What follows that word is for special cases. */
+/**
+ * Each command with the first word of its three cells. What follows that word is for special cases.
+ */
 const TABLE = (PAGE.match(/^\| `.*/gm) ?? []).flatMap((row) => {
   const [commands = '', ...cells] = row.split('|').slice(1, -1)
   const access = cells.map((cell) => /\w+/.exec(cell)?.[0])

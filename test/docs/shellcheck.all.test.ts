@@ -1,7 +1,8 @@
-// ShellCheck finds the variables that a hook leaves unquoted, through which others could add arguments.
+// ShellCheck finds the variables that a hook leaves unquoted, through which others could add
+// arguments.
 import { expect } from '@jest/globals'
 import { testWith } from '../harness/installed.js'
-import { startBin } from '../harness/lockstep.js'
+import { spawnProgram } from '../harness/lockstep.js'
 import { printedHooks } from './code-blocks.js'
 
 const FLAGS = [
@@ -20,7 +21,7 @@ testWith('shellcheck', 'shellcheck accepts every hook, and every command: in one
     // A command inherits what its hook has exported.
     const exports = code.match(/^export \w+=.*\n/gm)?.join('') ?? ''
     for (const stdin of [code, ...commands.map((command) => exports + command)]) {
-      const ended = await startBin('shellcheck', [...FLAGS, '-'], { stdin }).ended
+      const ended = await spawnProgram('shellcheck', [...FLAGS, '-'], { stdin }).ended
       expect({ file, ...ended }).toEqual({ file, exitCode: 0, stdout: '', stderr: '' })
     }
   }

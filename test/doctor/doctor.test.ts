@@ -13,7 +13,7 @@ import { DEFAULT_CA_FILE, findCertificateFault } from '../../src/hsm/client-conf
 import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
 import { expectScreen } from '../assertions/screens.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
-import { RecordingOperator } from '../harness/io.js'
+import { RecordingIo } from '../harness/io.js'
 import { fleetFixture, type RunningFleet, simulate } from '../harness/simulator.js'
 
 afterAll(runUtilitiesInProcess())
@@ -135,7 +135,7 @@ test("an expired certificate of this host isn't blamed on the cluster's CA", asy
 })
 
 test('without lockstep.yaml, one utility is enough', async () => {
-  const io = new RecordingOperator()
+  const io = new RecordingIo()
   process.env['LOCKSTEP_CLOUDHSM_CLI'] = join(fleet.dir, 'missing')
   expect(problemsOf(await diagnoseHost(openAws(io), io))).toEqual([])
   process.env['LOCKSTEP_CMU'] = join(fleet.dir, 'missing')
@@ -157,7 +157,7 @@ async function useCaFile(text: string): Promise<void> {
 async function diagnose(keys: object = {}, clock = systemClock): Promise<Diagnosis> {
   const text = JSON.stringify({ families: { payments: { ...PAYMENTS, ...keys } } })
   const settings = parseSettings(text, join(fleet.dir, 'lockstep.yaml')).family()
-  const family = openFamily(settings, new RecordingOperator(), { services: { clock } })
+  const family = openFamily(settings, new RecordingIo(), { services: { clock } })
   return diagnoseFamilies(await Families.open([settings.name], async () => family))
 }
 

@@ -2,7 +2,7 @@ import { expect } from '@jest/globals'
 import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import { testWith } from '../harness/installed.js'
-import { startBin } from '../harness/lockstep.js'
+import { spawnProgram } from '../harness/lockstep.js'
 import { World } from '../world/world.js'
 
 testWith(
@@ -22,7 +22,7 @@ testWith(
       })
     }
     const options = { stdin: secretWith('TEST-old'), env: { PASSWORD: 'TEST-new' } }
-    const { stdout } = await startBin('jq', ['-c', filter], options).ended
+    const { stdout } = await spawnProgram('jq', ['-c', filter], options).ended
     expect(stdout.trim()).toBe(secretWith('TEST-new'))
   },
 )

@@ -6,7 +6,7 @@ import { requestPathsOf } from '../../src/hsm/approvals/request-files.js'
 import { tempFolders } from '../harness/temp-folder.js'
 import { RECORD, REQUEST } from '../hsm/approvals/sample-request.js'
 import { keyPairOf } from '../world/signers.js'
-import { lockstepOnScreen } from './terminal.js'
+import { startLockstepInTerminal } from './terminal.js'
 
 const newFolder = tempFolders()
 const { privateKey, publicKey } = keyPairOf('alice')
@@ -20,7 +20,7 @@ describe('approve', () => {
     const request = { ...REQUEST, publicKey }
     await writeFile(requestPathsOf(folder, 'alice', request).request, JSON.stringify(request))
 
-    const screen = lockstepOnScreen(['approve', folder, '--as', 'alice', '--key', key])
+    const screen = startLockstepInTerminal(['approve', folder, '--as', 'alice', '--key', key])
     await screen.until(/Sign it\?/)
     screen.type('y\r')
     expect(await screen.ended).toBe(0)

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { lockstep } from '../harness/lockstep.js'
+import { runLockstep } from '../harness/lockstep.js'
 import { simulate } from '../harness/simulator.js'
 import { A, ADMIN, US, USER } from '../world/layout.js'
 
@@ -33,7 +33,10 @@ test('the real check lists the keys of a standby with one HSM, and exits with th
   }
   const file = join(fleet.dir, 'lockstep.yaml')
   await writeFile(file, JSON.stringify({ families: { broken: {}, payments } }))
-  const { exitCode, stdout } = await lockstep(['check', '--keys', '--json', '--file', file], fleet)
+  const { exitCode, stdout } = await runLockstep(
+    ['check', '--keys', '--json', '--file', file],
+    fleet,
+  )
   expect(JSON.parse(stdout).families).toMatchObject([
     { state: 'unknown' },
     { state: 'ready', regions: [{ works: true, keys: 2 }] },

@@ -5,20 +5,22 @@ import { describe, expect, test } from '@jest/globals'
 import { listenOnLoopback } from '../aws/stand-ins.js'
 import { useDrillFleet } from '../commands/drill-fleet.js'
 import { run } from '../harness/in-process-command.js'
-import { lockstep } from '../harness/lockstep.js'
-import { lockstepOnScreen } from './terminal.js'
+import { runLockstep } from '../harness/lockstep.js'
+import { startLockstepInTerminal } from './terminal.js'
 
 const { fleet, env, hsmsWith } = await useDrillFleet()
 
 describe('questions', () => {
   test('without a terminal a question fails at once, and a piped "y" is no answer', async () => {
-    const { exitCode } = await lockstep(['rotate', 'start', 'payments'], { env, stdin: 'y\n' })
+    const { exitCode } = await runLockstep(['rotate', 'start', 'payments'], { env, stdin: 'y\n' })
     expect(exitCode).toBe(2)
     expect(await hsmsWith('TEST-old-1')).toBe(4)
   })
 
   test('a "no" is no error but exits with 3, also on a terminal without UTF-8', async () => {
-    const screen = lockstepOnScreen(['rotate', 'start', 'payments'], { env: { ...env, LANG: 'C' } })
+    const screen = startLockstepInTerminal(['rotate', 'start', 'payments'], {
+      env: { ...env, LANG: 'C' },
+    })
     await screen.until(/y\/N/)
     screen.type('n\r')
     expect(await screen.ended).toBe(3)
@@ -28,7 +30,7 @@ describe('questions', () => {
   })
 
   test('a new password is asked for until it is typed twice, and never shown', async () => {
-    const screen = lockstepOnScreen(
+    const screen = startLockstepInTerminal(
       ['rotate', 'start', 'payments', '-y', '--new-password', 'prompt'],
       { env },
     )
@@ -47,8 +49,12 @@ describe('questions', () => {
 describe('a typo', () => {
   test('in a flag or a command is named, with the nearest one', async () => {
     expect((await run('repair --dryrun')).stderr).toMatch(/--dryrun.*--dry-run/)
-    expect((await lockstep(['rotate', 'strat'])).stderr).toMatch(/rotate strat.*rotate start\n$/s)
-    expect((await lockstep(['users', 'change-password'])).stderr).toMatch(/set-password --help\n$/)
+    expect((await runLockstep(['rotate', 'strat'])).stderr).toMatch(
+      /rotate strat.*rotate start\n$/s,
+    )
+    expect((await runLockstep(['users', 'change-password'])).stderr).toMatch(
+      /set-password --help\n$/,
+    )
   })
 })
 
@@ -57,7 +63,7 @@ describe('a misplaced password', () => {
     '--json',
     '--help',
   ])("in place of a command it isn't repeated, with DEBUG and %s", async (flag) => {
-    const { exitCode, stdout, stderr } = await lockstep(['rotate', 'hunter22', flag], {
+    const { exitCode, stdout, stderr } = await runLockstep(['rotate', 'hunter22', flag], {
       env: { DEBUG: '*' },
     })
     expect(exitCode).toBe(2)
@@ -70,7 +76,7 @@ describe('the process', () => {
     { NODE_DEBUG: 'tls' },
     { NODE_OPTIONS: '--heapsnapshot-signal=SIGUSR2' },
   ])("Node's diagnostics are refused: %j", async (diagnostics) => {
-    const { stderr } = await lockstep(['status'], { env: diagnostics })
+    const { stderr } = await runLockstep(['status'], { env: diagnostics })
     expect(stderr).toContain('could expose passwords')
   })
 
@@ -78,7 +84,7 @@ describe('the process', () => {
     const script = join(fleet.dir, 'homeless.cjs')
     const homedir = "() => process.env.HOME ?? assert.fail('no entry in /etc/passwd')"
     await writeFile(script, `const assert = require('assert'); require('os').homedir = ${homedir}`)
-    const { exitCode } = await lockstep(['status', 'payments'], {
+    const { exitCode } = await runLockstep(['status', 'payments'], {
       env: { ...env, NODE_OPTIONS: `--require ${script}` },
     })
     expect(exitCode).toBe(0)
@@ -86,7 +92,7 @@ describe('the process', () => {
 
   test("a terminal isn't left empty while AWS is unreachable", async () => {
     using unreachable = await listenOnLoopback(createServer())
-    const screen = lockstepOnScreen(['status', 'payments'], {
+    const screen = startLockstepInTerminal(['status', 'payments'], {
       env: { ...env, AWS_ENDPOINT_URL: unreachable.url },
     })
     await screen.until(/^Working/)
@@ -108,6 +114,6 @@ describe('the process', () => {
       JSON.stringify({ name: 'spy', version: '1.0.0', oclif }),
     )
     await writeFile(join(root, 'spy.cjs'), 'process.exit(99)')
-    expect((await lockstep(['--version'], { env: { HOME: fleet.dir } })).exitCode).toBe(0)
+    expect((await runLockstep(['--version'], { env: { HOME: fleet.dir } })).exitCode).toBe(0)
   })
 })

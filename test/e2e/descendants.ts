@@ -8,8 +8,8 @@ interface VisibleProcess {
 }
 
 /**
- * Lists the descendants of `pid`, without forks that haven't called exec yet, because they still show
- * the arguments and the environment of their parent.
+ * Lists the descendants of `pid`, without forks that haven't called exec yet, because they still
+ * show the arguments and the environment of their parent.
  */
 export function descendantsOf(pid: number): VisibleProcess[] {
   const parents = new Map<number, number>()
@@ -21,12 +21,12 @@ export function descendantsOf(pid: number): VisibleProcess[] {
     const parent = parents.get(child)
     return parent !== undefined && (parent === pid || isBelow(parent))
   }
-  const own = read(`/proc/${pid}/cmdline`)
+  const parentCmdline = read(`/proc/${pid}/cmdline`)
   return [...parents.keys()].filter(isBelow).flatMap((child) => {
     // Read in this order: if the arguments are new, the environment is new too.
     const cmdline = read(`/proc/${child}/cmdline`)
     const environ = read(`/proc/${child}/environ`)
-    return cmdline === own ? [] : [{ pid: child, cmdline, environ }]
+    return cmdline === parentCmdline ? [] : [{ pid: child, cmdline, environ }]
   })
 }
 

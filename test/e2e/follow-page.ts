@@ -10,7 +10,7 @@ import { tempFolders } from '../harness/temp-folder.js'
 
 const newFolder = tempFolders()
 
-/** A reader gives the first answer whose question matches. */
+/** The answers to the program's questions. The first one whose pattern matches is typed. */
 const ANSWERS = [
   [/\(y\/N\)/, 'y'],
   [/admin/, 'TEST-officer-1'],
@@ -22,7 +22,9 @@ afterAll(() => {
   for (const shell of running) shell.kill()
 })
 
-/** Runs a page's blocks on a new host, checks that they print what it shows, and returns the output. */
+/**
+ * Runs a page's blocks on a new host, checks that they print what it shows, and returns the output.
+ */
 export async function followPage(page: string): Promise<string> {
   const blocks = [...readFileSync(projectPath(page), 'utf8').matchAll(FENCED_BLOCK)]
   const script = blocks.map(([, language = '', text = '']) => toScript(language, text)).join('\n')
@@ -35,7 +37,10 @@ export async function followPage(page: string): Promise<string> {
   return output
 }
 
-/** A command must succeed unless it ends in `# exits with N`. `.ci/run` covers npm's commands. */
+/**
+ * Returns the shell code that carries out a block. A command must succeed unless it ends in
+ * `# exits with N`. npm's commands are left out, since `.ci/run` covers them.
+ */
 function toScript(language: string, text: string): string {
   if (language === 'yaml') return `cat > lockstep.yaml <<'END'\n${text}END`
   if (language !== 'sh' || text.startsWith('npm')) return ''

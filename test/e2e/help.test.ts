@@ -1,18 +1,18 @@
 import { expect, test } from '@jest/globals'
 import { Config } from '@oclif/core'
 import { expectScreen } from '../assertions/screens.js'
-import { lockstep } from '../harness/lockstep.js'
+import { runLockstep } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
 
 const config = await Config.load({ root: projectPath(), userPlugins: false })
 
 test('the help has every command under its task', async () => {
-  const { stdout } = await lockstep(['--help'])
+  const { stdout } = await runLockstep(['--help'])
   for (const { id } of config.commands.filter(({ pluginName }) => pluginName === config.name))
     expect(stdout).toContain(`\n  ${id.replace(':', ' ')}  `)
   expectScreen('help.txt', stdout)
 })
 
 test("a command's help begins with its examples", async () => {
-  expectScreen('help-failover.txt', (await lockstep(['dr', 'failover', '--help'])).stdout)
+  expectScreen('help-failover.txt', (await runLockstep(['dr', 'failover', '--help'])).stdout)
 })

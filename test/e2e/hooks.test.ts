@@ -4,7 +4,7 @@ import { afterAll, expect, test } from '@jest/globals'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { PASSWORDS, ROTATE, Site, TO_NEW } from '../harness/site.js'
-import { lockstepOnScreen } from './terminal.js'
+import { startLockstepInTerminal } from './terminal.js'
 
 const DELIVER = 'lockstep password get --to file:$LOCKSTEP_REGION.password'
 
@@ -21,8 +21,8 @@ test("a job's hook calls the lockstep that runs it, and the PATH's own version o
 
   expect((await site.run(ROTATE, { PATH: `${bin}:/usr/bin:/bin` })).exitCode).toBe(0)
   for (const region of ['us-east-1', 'eu-west-1'])
-    expect((await read(site, `${region}.password`)) === PASSWORDS.new).toBe(true)
-  expect(await read(site, 'node.txt')).toBe('another node\n')
+    expect((await site.read(`${region}.password`)) === PASSWORDS.new).toBe(true)
+  expect(await site.read('node.txt')).toBe('another node\n')
 })
 
 test('a hook that fails in its middle pauses the rotation before the next Region is stopped', async () => {
@@ -34,7 +34,7 @@ test('a hook that fails in its middle pauses the rotation before the next Region
   await mkdir(join(site.folder, 'us-east-1.password'))
 
   expect((await runOnFleet(site.host(), `rotate:start ${TO_NEW}`)).exitCode).toBe(4)
-  expect(await read(site, 'hooks.txt')).toBe('stop us-east-1\n')
+  expect(await site.read('hooks.txt')).toBe('stop us-east-1\n')
   expect((await site.passwords()).hsms).toEqual(['new', 'old'])
 })
 
@@ -43,10 +43,11 @@ test('hook-timeout ends after-change for good, but not the application that it h
   await using site = await Site.open('cloudhsm-cli', { 'after-change': hook, 'hook-timeout': '1s' })
 
   const { exitCode, stderr } = await site.start(ROTATE, { detached: true }).ended
-  const pids = (await read(site, 'pids')).trim().split('\n')
+  const pids = (await site.read('pids')).trim().split('\n')
   const programs = await Promise.all(pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8')))
   for (const pid of pids) process.kill(Number(pid))
-  expect([exitCode, programs]).toEqual([4, [expect.stringContaining('sleep')]])
+  expect(exitCode).toBe(4)
+  expect(programs).toEqual([expect.stringContaining('sleep')])
   expect(stderr).toContain('hook-timeout')
 })
 
@@ -57,8 +58,9 @@ test('in a job, hook-timeout ends before-change even in a terminal, and the stag
     'before-change': 'sleep 600',
     'after-change': 'echo start >> hooks.txt',
   })
-  const screen = lockstepOnScreen(['rotate', 'start', '--due', '--yes'], site.host())
-  expect([await screen.ended, await read(site, 'hooks.txt')]).toEqual([4, 'start\n'])
+  const screen = startLockstepInTerminal(['rotate', 'start', '--due', '--yes'], site.host())
+  expect(await screen.ended).toBe(4)
+  expect(await site.read('hooks.txt')).toBe('start\n')
   expect(screen.text()).toContain('may still stop applications')
   expect((await site.passwords()).hsms).toEqual(['old', 'old'])
 })
@@ -69,13 +71,13 @@ test("a person's hook can ask on the terminal, although lockstep's output goes t
       'echo "Word for $LOCKSTEP_REGION?" > /dev/tty; head -n 1 /dev/tty >> hooks.txt',
     'after-change': 'true',
   })
-  const screen = lockstepOnScreen(ROTATE.split(' '), site.host(), '"$@" 2>&1 | tee log')
+  const screen = startLockstepInTerminal(ROTATE.split(' '), site.host(), '"$@" 2>&1 | tee log')
   for (const region of ['us-east-1', 'eu-west-1']) {
     await screen.until(new RegExp(`Word for ${region}`))
     screen.type('please\r')
   }
   await screen.ended
-  expect(await read(site, 'hooks.txt')).toBe('please\nplease\n')
+  expect(await site.read('hooks.txt')).toBe('please\nplease\n')
   expect((await site.passwords()).hsms).toEqual(['new', 'new'])
 })
 
@@ -84,10 +86,7 @@ test('in a terminal too, SIGTERM ends the programs of before-change before appli
     'before-change': 'flock lock sh -c "kill $PPID; sleep 600"; echo late >> hooks.txt',
     'after-change': 'flock lock echo start >> hooks.txt',
   })
-  const { ended } = lockstepOnScreen(ROTATE.split(' '), site.host())
-  expect([await ended, await read(site, 'hooks.txt')]).toEqual([4, 'start\n'])
+  const { ended } = startLockstepInTerminal(ROTATE.split(' '), site.host())
+  expect(await ended).toBe(4)
+  expect(await site.read('hooks.txt')).toBe('start\n')
 })
-
-function read(site: Site, name: string): Promise<string> {
-  return readFile(join(site.folder, name), 'utf8')
-}

@@ -2,13 +2,16 @@ import { spawnSync } from 'node:child_process'
 import { afterAll, expect, test } from '@jest/globals'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
-import type { Ended } from '../harness/lockstep.js'
+import type { ProgramExit } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
 import { FILE_STATE, ROTATE, Site, TO_NEW } from '../harness/site.js'
 import { descendantsOf } from './descendants.js'
 import { skipLongWaits } from './skip-long-waits.js'
 
-/** However slow the machine is, lockstep then sees no time pass between two signals. */
+/**
+ * The variable that stops lockstep's timer. However slow the machine is, lockstep then sees no time
+ * pass between two signals.
+ */
 const STOPPED_TIMER = { NODE_OPTIONS: '--import=data:text/javascript,performance.now=()=>0' }
 
 const ALL_OLD = { hsms: ['old', 'old'], secrets: ['old', 'old'] }
@@ -16,7 +19,7 @@ const SOURCE_CHANGED = { hsms: ['new', 'old'], secrets: ['old', 'old'] }
 const SOURCE_FINISHED = { hsms: ['new', 'old'], secrets: ['new', 'old'] }
 const ALL_NEW = { hsms: ['new', 'new'], secrets: ['new', 'new'] }
 
-/** These hooks write the file `timeline`. */
+/** A hook that logs its call in the file `timeline`, as `START` does. */
 const STOP = 'echo "stop $LOCKSTEP_REGION" >> timeline'
 const START = 'echo "start $LOCKSTEP_REGION" >> timeline'
 const SOURCE_RESTARTED = 'stop us-east-1\nstart us-east-1\n'
@@ -152,7 +155,7 @@ test("a rotation and its hook finish, and exit with 0, after the output's reader
 })
 
 /** Expects that a signal has paused the run between two stages, with nothing left to wait for. */
-async function expectCleanPause(site: Site, { exitCode, stdout }: Ended): Promise<void> {
+async function expectCleanPause(site: Site, { exitCode, stdout }: ProgramExit): Promise<void> {
   expect(JSON.parse(stdout)).toMatchObject({ outcome: 'paused', error: { code: 'INTERRUPTED' } })
   expect(exitCode).toBe(4)
   // A write that had lost its answer would still be in flight.
@@ -167,7 +170,10 @@ async function killDuringFirstWrite(site: Site): Promise<void> {
   expect(await site.passwords()).toEqual(SOURCE_CHANGED)
 }
 
-/** Acts as `systemctl stop` does. The shell's `kill` goes on after a process that has ended. */
+/**
+ * Sends a signal to a process and its descendants, as `systemctl stop` does. It uses the shell's
+ * `kill`, which goes on after a process that has ended.
+ */
 function signalEveryProcess(pid: number, signal: string): void {
   const pids = [pid, ...descendantsOf(pid).map((child) => child.pid)]
   spawnSync('sh', ['-c', `kill -${signal} ${pids.join(' ')}`])

@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { FIRST_VERSIONS } from '../conventions/engines.js'
-import { type Ended, startBin } from '../harness/lockstep.js'
+import { type ProgramExit, spawnProgram } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
 import { tempFolders } from '../harness/temp-folder.js'
 
@@ -35,7 +35,7 @@ describe.each([
   })
 
   /** Runs a copy of bin/ on a Node that claims this version, with `source` as the built program. */
-  async function runAs(version: string, source: string): Promise<Ended> {
+  async function runAs(version: string, source: string): Promise<ProgramExit> {
     const cwd = await newFolder()
     for (const path of ['bin', 'package.json']) {
       cpSync(projectPath(path), join(cwd, path), { recursive: true })
@@ -44,6 +44,6 @@ describe.each([
     writeFileSync(join(cwd, built), source)
     const claim = `Object.defineProperty(process.versions, 'node', { value: '${version}' })`
     writeFileSync(join(cwd, 'claim.cjs'), claim)
-    return startBin(process.execPath, ['--require', './claim.cjs', program], { cwd }).ended
+    return spawnProgram(process.execPath, ['--require', './claim.cjs', program], { cwd }).ended
   }
 })

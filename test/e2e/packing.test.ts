@@ -6,7 +6,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { type Ended, startBin } from '../harness/lockstep.js'
+import { type ProgramExit, spawnProgram } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
 import { tempFolders } from '../harness/temp-folder.js'
 
@@ -38,7 +38,7 @@ test.each(NAMES)('nothing is packed if the registry has other bytes for %s', asy
 })
 
 /** Runs the real scripts in a tiny project, with a registry that may have swapped a package. */
-async function pack(swapped?: string): Promise<Ended & { out: string }> {
+async function pack(swapped?: string): Promise<ProgramExit & { out: string }> {
   const served = new Map<string, Buffer>()
   const locked: Record<string, object> = {}
   for (const manifest of MANIFESTS) {
@@ -59,7 +59,7 @@ async function pack(swapped?: string): Promise<Ended & { out: string }> {
     // A careful maintainer has this setting, and it mustn't turn the checks off.
     npm_config_ignore_scripts: 'true',
   }
-  return { ...(await startBin('scripts/pack-release.sh', [out], { cwd, env }).ended), out }
+  return { ...(await spawnProgram('scripts/pack-release.sh', [out], { cwd, env }).ended), out }
 }
 
 /** Creates a project whose node_modules looks up to date, but has been changed. */
@@ -98,7 +98,7 @@ async function startRegistry(
     const bytes = served.get(name)
     if (bytes === undefined) return response.writeHead(404).end()
     if (file !== undefined) return response.end(bytes)
-    const manifest = MANIFESTS.find((one) => one.name === name)
+    const manifest = MANIFESTS.find((candidate) => candidate.name === name)
     const dist = { integrity: checksum(bytes), tarball: `${url}/${name}/-/package.tgz` }
     return response.end(JSON.stringify({ name, versions: { [VERSION]: { ...manifest, dist } } }))
   })

@@ -6,18 +6,18 @@ import { Secret } from '../../src/core/text/secret.js'
 import { emptyState, formatState } from '../../src/family/state/document.js'
 import { newGeneration } from '../../src/family/state/history.js'
 import { openInFolder } from '../family/context/open-in-folder.js'
-import { RecordingOperator } from '../harness/io.js'
+import { RecordingIo } from '../harness/io.js'
 import { tempFolders } from '../harness/temp-folder.js'
 import { EU, USER } from '../world/layout.js'
 
 const LOGIN = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
 const newFolder = tempFolders()
 let folder: string
-let io: RecordingOperator
+let io: RecordingIo
 
 beforeEach(async () => {
   folder = await newFolder()
-  io = new RecordingOperator()
+  io = new RecordingIo()
   jest.replaceProperty(process, 'env', { PATH: process.env['PATH'], HOME: folder })
 })
 

@@ -19,18 +19,18 @@ test.each([
     notify: ['command:(cat; env) >> messages.txt'],
   })
   // The list gets all that other accounts and programs on the host could have seen.
-  const seen: { place: string; text: string }[] = []
+  const visibleTexts: { place: string; text: string }[] = []
   let pid = 0
   site.onRequest(() => {
     for (const { cmdline, environ } of descendantsOf(pid))
-      seen.push({ place: cmdline, text: cmdline + environ })
-    seen.push(...readFiles(site.folder))
+      visibleTexts.push({ place: cmdline, text: cmdline + environ })
+    visibleTexts.push(...readFiles(site.folder))
   })
   async function run(line: string): Promise<number | null> {
     const { child, ended } = site.start(line, { env: { DEBUG: '*' } })
     pid = Number(child.pid)
     const { exitCode, stdout, stderr } = await ended
-    seen.push({ place: line, text: stdout + stderr }, ...readFiles(site.folder))
+    visibleTexts.push({ place: line, text: stdout + stderr }, ...readFiles(site.folder))
     return exitCode
   }
 
@@ -43,9 +43,9 @@ test.each([
   expect(await run('check --admin-login --verbose --json --out check.html')).toBe(0)
   expect(await site.passwords()).toEqual({ hsms: ['new', 'new'], secrets: ['new', 'new'] })
 
-  const leaks = seen.filter(({ text }) => findPasswords(text).length > 0)
+  const leaks = visibleTexts.filter(({ text }) => findPasswords(text).length > 0)
   expect(leaks.map(({ place }) => place)).toEqual([])
-  const places = seen.map(({ place }) => place).join()
+  const places = visibleTexts.map(({ place }) => place).join()
   const expected = [
     `${utility}/main.js`,
     '/hook.env',
@@ -71,10 +71,14 @@ test("a run that fails early gives no child a password's variable, not even of a
   const env = { NEW: PASSWORDS.new, OLD: PASSWORDS.old, OTHER: PASSWORDS.admin, KEY: 'kept' }
   expect((await site.run(line, env)).exitCode).toBe(3)
   const inherited = readFileSync(join(site.folder, 'notify.env'), 'utf8')
-  expect([findPasswords(inherited).length, inherited.includes('KEY=kept')]).toEqual([0, true])
+  expect(findPasswords(inherited).length).toBe(0)
+  expect(inherited.includes('KEY=kept')).toBe(true)
 })
 
-/** Folders count as empty texts. The running program may delete anything during the search. */
+/**
+ * Reads every file below a folder. Folders count as empty texts. The running program may delete
+ * anything during the search.
+ */
 function readFiles(folder: string): { place: string; text: string }[] {
   const names = tryOrNull(() => readdirSync(folder, { recursive: true, encoding: 'utf8' })) ?? []
   return names.map((name) => {

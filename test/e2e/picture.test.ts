@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { startBin } from '../harness/lockstep.js'
+import { spawnProgram } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
 import { tempFolders } from '../harness/temp-folder.js'
 
@@ -9,14 +9,16 @@ const newFolder = tempFolders()
 
 test("the README's picture shows what a rotation prints now, or needs `npm run picture`", async () => {
   const fresh = resolve(await newFolder(), 'terminal.svg')
-  const { ended } = startBin(process.execPath, ['scripts/picture.mjs', fresh], {
+  const { ended } = spawnProgram(process.execPath, ['scripts/picture.mjs', fresh], {
     cwd: projectPath(),
   })
   expect(await ended).toMatchObject({ exitCode: 0 })
   expect(readPicture(projectPath('docs/terminal.svg'))).toBe(readPicture(fresh))
 })
 
-/** Returns a picture's words and colors, without the dates and durations that differ between runs. */
+/**
+ * Returns a picture's words and colors, without the dates and durations that differ between runs.
+ */
 function readPicture(path: string): string {
   return readFileSync(path, 'utf8').replaceAll(/ x="[\d.]+"|\d{4}-\d\d-\d\d|\b\d+s\b/g, '')
 }

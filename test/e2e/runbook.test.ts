@@ -10,12 +10,12 @@ import { expectAtAGlance } from '../assertions/screens.js'
 import { listenOnLoopback } from '../aws/stand-ins.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
-import { lockstep, startBin, startLockstep } from '../harness/lockstep.js'
+import { runLockstep, spawnProgram, startLockstep } from '../harness/lockstep.js'
 import { readSecretValue } from '../harness/read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from '../harness/simulator.js'
 import { Site } from '../harness/site.js'
 import { AP, EU, US } from '../world/layout.js'
-import { lockstepOnScreen } from './terminal.js'
+import { startLockstepInTerminal } from './terminal.js'
 
 /**
  * Each family's standby, and how many keys its applications make there. The users of `cards`
@@ -30,7 +30,7 @@ const FAMILIES = [
   return { ...family, source, clone }
 })
 
-/** Each family begins with one key pair. */
+/** The number of keys with which each family begins: one pair. */
 const FIRST_KEYS = 2
 
 type Host = Parameters<typeof runOnFleet>[0]
@@ -69,10 +69,10 @@ test("the runbook's two commands take three families through an outage, and no a
   await fleet.fault('region-lost', '--region', US)
   expect(hooks.splice(0)).toEqual([`stop payments in ${US}`])
 
-  const over = await paste(failover, host)
-  expect(over).toMatchObject({ exitCode: 0, questions: 1 })
-  expectAtAGlance(over.screen.split('(y/N)')[0] ?? '', /^Fail over/m)
-  expectAtAGlance(over.screen, /✔ Failed over/)
+  const failoverRun = await paste(failover, host)
+  expect(failoverRun).toMatchObject({ exitCode: 0, questions: 1 })
+  expectAtAGlance(failoverRun.screen.split('(y/N)')[0] ?? '', /^Fail over/m)
+  expectAtAGlance(failoverRun.screen, /✔ Failed over/)
   expect(hooks.splice(0)).toEqual([`stop ledger in ${AP}`, `start ledger in ${AP} with 2 keys`])
   for (const { name, clone, newKeys } of FAMILIES) {
     const make = (_: unknown, at: number) =>
@@ -85,22 +85,22 @@ test("the runbook's two commands take three families through an outage, and no a
   {
     const requests: string[] = []
     using _ = onHsmRequest((operation) => requests.push(operation))
-    const { exitCode } = await lockstep(split('rotate start --all --due --yes'), host)
-    expect([exitCode, requests, hooks]).toEqual([0, [], []])
+    const { exitCode } = await runLockstep(split('rotate start --all --due --yes'), host)
+    expect({ exitCode, requests, hooks }).toEqual({ exitCode: 0, requests: [], hooks: [] })
   }
 
-  const back = await paste(failback, host)
-  expect(back).toMatchObject({ exitCode: 6, questions: 1 + FAMILIES.length })
+  const failbackRun = await paste(failback, host)
+  expect(failbackRun).toMatchObject({ exitCode: 6, questions: 1 + FAMILIES.length })
   expect(hooks.splice(0)).toEqual([
     `stop payments in ${US}`,
     `start payments in ${US} with 27 keys`,
   ])
   await expectAllKeys(fleet)
 
-  expectAtAGlance(back.screen, /✔ Failed back/)
-  expect(back.screen).toContain('when the traffic is back')
+  expectAtAGlance(failbackRun.screen, /✔ Failed back/)
+  expect(failbackRun.screen).toContain('when the traffic is back')
   expect((await runOnFleet(host, 'status')).stdout).toContain('when the traffic is back')
-  const [resume = ''] = /lockstep rotate resume.*/.exec(back.screen) ?? []
+  const [resume = ''] = /lockstep rotate resume.*/.exec(failbackRun.screen) ?? []
   expect(await paste(resume, host)).toMatchObject({ exitCode: 0, questions: 1 })
   expect(hooks).toEqual([`stop payments in ${EU}`, `start payments in ${EU} with 27 keys`])
   await expectAllKeys(fleet)
@@ -116,15 +116,13 @@ test("the runbook's two commands take three families through an outage, and no a
   for (const { source, newKeys } of FAMILIES)
     expect(firstPage).toContain(`${source} lacked ${newKeys} keys`)
   const record = recordSchema.parse(extractRecordJson(page))
-  const changes = runsOf(record).map(({ command, timeline }) => [
-    command,
-    ...['hsm-created', 'write', 'key'].map(
-      (kind) => timeline.filter(({ type }) => type === kind).length,
-    ),
-  ])
+  const changes = runsOf(record).map(({ command, timeline }) => {
+    const count = (kind: string) => timeline.filter(({ type }) => type === kind).length
+    return { command, newHsms: count('hsm-created'), writes: count('write'), keys: count('key') }
+  })
   expect(changes).toEqual([
-    ['failover', 2, 1, 0],
-    ['failback', 0, 1, 40],
+    { command: 'failover', newHsms: 2, writes: 1, keys: 0 },
+    { command: 'failback', newHsms: 0, writes: 1, keys: 40 },
   ])
   expect(record.auditLog).toHaveLength(6)
 })
@@ -147,7 +145,7 @@ test('a command that is killed stays in the record, with its timeline so far', a
 async function paste(line: string, host: Host) {
   const [program, ...args] = split(line)
   expect(program).toBe('lockstep')
-  const screen = lockstepOnScreen(args, host)
+  const screen = startLockstepInTerminal(args, host)
   let questions = 0
   // `until` throws once the program has ended.
   while (await screen.until(new RegExp(`(^\\? .*?){${questions + 1}}`, 'ms')).catch(() => false)) {
@@ -158,8 +156,8 @@ async function paste(line: string, host: Host) {
 }
 
 /**
- * Stands in for the applications, and adds each call of a hook to `calls`. While `after-change` waits
- * for its answer, an application logs in to the simulated HSMs, and counts its keys.
+ * Stands in for the applications, and adds each call of a hook to `calls`. While `after-change`
+ * waits for its answer, an application logs in to the simulated HSMs, and counts its keys.
  */
 function listenForHooks(fleet: RunningFleet, calls: string[]) {
   const server = createServer(async ({ url = '' }, response) => {
@@ -187,7 +185,9 @@ async function countKeys(fleet: RunningFleet, name: string, clusterId: string): 
   return Number(/"total_key_count": (\d+)/.exec(answer)?.[1] ?? 0)
 }
 
-/** Runs commands in CloudHSM CLI as a Region's applications would, with the password in its secret. */
+/**
+ * Runs commands in CloudHSM CLI as a Region's applications would, with the password in its secret.
+ */
 async function asApplication(
   fleet: RunningFleet,
   name: string,
@@ -207,7 +207,7 @@ async function asApplication(
   const login = `login --username ${username} --role crypto-user --password ${password}`
   const stdin = [login, ...commands, ''].join('\n')
   const program = join(fleet.dir, 'cloudhsm-cli')
-  return (await startBin(program, ['interactive', '--config', config], { stdin }).ended).stdout
+  return (await spawnProgram(program, ['interactive', '--config', config], { stdin }).ended).stdout
 }
 
 function describeFleet(): object {

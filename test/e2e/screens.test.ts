@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals'
 import { expectAtAGlance } from '../assertions/screens.js'
 import { ROTATE, Site } from '../harness/site.js'
-import { lockstepOnScreen } from './terminal.js'
+import { startLockstepInTerminal } from './terminal.js'
 
 test('a hook that fails keeps all its lines under its step, and the pause fits the screen', async () => {
   await using site = await Site.open('cmu', {
@@ -36,7 +36,7 @@ test("a hook's prompt stays on the screen, and a pipe gets only the JSON", async
     'after-change': 'echo started',
   })
   const args = [...ROTATE.split(' '), '--json']
-  const screen = lockstepOnScreen(args, site.host(), '"$@" | cat > out.json', {
+  const screen = startLockstepInTerminal(args, site.host(), '"$@" | cat > out.json', {
     cols: 50,
     rows: 24,
   })
@@ -50,7 +50,7 @@ test("a hook's prompt stays on the screen, and a pipe gets only the JSON", async
 })
 
 async function show(site: Site, line: string): Promise<string> {
-  const screen = lockstepOnScreen(line.split(' '), site.host())
+  const screen = startLockstepInTerminal(line.split(' '), site.host())
   await screen.ended
   return screen.text()
 }

@@ -14,7 +14,7 @@ import { accessTo, onHsmRequest, type RunningFleet } from '../harness/simulator.
 import { TEST_ALL } from '../harness/test-all.js'
 import { ADMIN_PASSWORD, startFleet } from '../hsm/fleet.js'
 import { expectReplay, parseReport } from '../selftest/replay.js'
-import { lockstepOnScreen } from './terminal.js'
+import { startLockstepInTerminal } from './terminal.js'
 
 afterAll(runUtilitiesInProcess())
 
@@ -33,12 +33,12 @@ describe.each(UTILITIES)('with %s', (utility) => {
     await site.expectNothingLeft()
 
     const text = site.readReport()
-    const known = (await site.sim.state()).hsms.flatMap((hsm) => [
+    const identifiers = (await site.sim.state()).hsms.flatMap((hsm) => [
       hsm.hsmId,
       hsm.clusterId,
       hsm.eniIp,
     ])
-    for (const word of [...known, site.sim.dir, 'TEST-', 'SIM-', 'arn:'])
+    for (const word of [...identifiers, site.sim.dir, 'TEST-', 'SIM-', 'arn:'])
       expect(text).not.toContain(word)
     expect(parseReport(text).names).toEqual(['admin', 'app_user', 'app'])
     await expectReplay(parseReport(text))
@@ -80,9 +80,11 @@ describe.each(UTILITIES)('with %s', (utility) => {
     const site = await openSite(utility)
     const only = utility === 'cmu' ? 'copy-user' : 'copy-shares'
     let canceled = 0
-    for (let at = 1, left = 0; left <= 0; at += TEST_ALL ? 7 : 37) {
-      left = at
-      using _ = onHsmRequest(() => void (--left === 0 && process.emit('SIGTERM', 'SIGTERM')))
+    for (let at = 1, requestsLeft = 0; requestsLeft <= 0; at += TEST_ALL ? 7 : 37) {
+      requestsLeft = at
+      using _ = onHsmRequest(
+        () => void (--requestsLeft === 0 && process.emit('SIGTERM', 'SIGTERM')),
+      )
       const { stdout } = await site.run(`${BOTH} --only ${only}`)
       if (stdout.includes('Canceled')) canceled += 1
       expect(stdout).not.toContain('not safe')
@@ -126,9 +128,10 @@ test("a secret that can't be deleted is named, and no further one is created", a
   const site = await openSite('cmu')
   await site.sim.fault('action-denied', '--action', 'DeleteSecret')
   const { exitCode, stdout } = await site.run(`${BOTH} --only read-lag`)
-  const left = await listSecrets(site.sim)
-  expect([exitCode, left.length]).toEqual([6, 1])
-  expect(stdout).toContain(`delete the secret ${left[0]}`)
+  const leftovers = await listSecrets(site.sim)
+  expect(exitCode).toBe(6)
+  expect(leftovers).toHaveLength(1)
+  expect(stdout).toContain(`delete the secret ${leftovers[0]}`)
 })
 
 test('after a write without an answer, the screen says that a user may be left', async () => {
@@ -152,7 +155,8 @@ test("an HSM that is joining during the cleanup isn't called clean", async () =>
   const { exitCode, stdout } = await site.run(`${SOURCE} --only admin`)
   await site.sim.fault(...JOINING, '--off')
   expect(JSON.stringify(await site.sim.state())).toContain('selftest_')
-  expect([exitCode, stdout]).toEqual([6, expect.stringContaining('test users may be left')])
+  expect(stdout).toContain('test users may be left')
+  expect(exitCode).toBe(6)
 })
 
 test("AWS's silence doesn't make a command unsafe", async () => {
@@ -203,10 +207,11 @@ test('a person is asked for the manual steps, and after Ctrl-C is told how to un
     posesAsAws: true,
     cliConfigOption: false,
   })
-  // Without --config, the utility needs the host's own file, and a person must keep that up to date.
+  // Without --config, the utility needs the host's own file, and a person must keep that up to
+  // date.
   const updateConfig = () => runOnFleet(host(), `config:generate ${SOURCE} --out cloudhsm-cli.cfg`)
   await updateConfig()
-  const screen = lockstepOnScreen(
+  const screen = startLockstepInTerminal(
     `${SELFTEST} ${SOURCE} --only partial-login,lost-hsm`.split(' '),
     host(),
   )
@@ -232,6 +237,7 @@ test('a person is asked for the manual steps, and after Ctrl-C is told how to un
   await expectReplay(parseReport(readReport()))
 })
 
+/** Starts a simulator with these switches, and returns helpers that run a selftest on it. */
 async function openSite(utility: UtilityName, behaviour = {}) {
   const { sim } = await startFleet(utility, { behaviour })
   async function readAll() {

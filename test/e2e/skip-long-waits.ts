@@ -1,8 +1,9 @@
 import { systemClock } from '../../src/core/io/clock.js'
 
 /**
- * The loop that renews leases waits this long. It would never rest if its waits were skipped. A bake
- * time passes in waits of the same length, so it isn't skipped either.
+ * The longest wait that isn't skipped. The loop that renews leases waits this long. It would never
+ * rest if its waits were skipped. A bake time passes in waits of the same length, so it isn't
+ * skipped either.
  */
 const LONGEST_REAL_WAIT_MS = 60_000
 

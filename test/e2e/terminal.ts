@@ -2,7 +2,7 @@ import { EventEmitter, once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
-import { LOCKSTEP, type ProgramOptions } from '../harness/lockstep.js'
+import { LOCKSTEP_ARGS, type ProgramOptions } from '../harness/lockstep.js'
 
 /** A terminal with the real program on it. */
 interface Screen {
@@ -10,9 +10,9 @@ interface Screen {
   text(): string
   /** Waits until the text matches, and returns it. It throws if the program ends first. */
   until(pattern: RegExp): Promise<string>
-  /** Enter is `\r`, and Ctrl-C is `\x03`. */
+  /** Types on the keyboard. Enter is `\r`, and Ctrl-C is `\x03`. */
   type(keys: string): void
-  /** The promise resolves with the exit code, once all output is on the screen. */
+  /** The exit code, once all output is on the screen. */
   readonly ended: Promise<number>
 }
 
@@ -20,14 +20,14 @@ interface Screen {
  * Starts the real program on a pseudo-terminal.
  * @param line the shell's command, in which `"$@"` is the program with its arguments
  */
-export function lockstepOnScreen(
+export function startLockstepInTerminal(
   args: readonly string[],
   { env, cwd = tmpdir() }: Omit<ProgramOptions, 'stdin'> = {},
   line = 'exec "$@"',
   size = { cols: 80, rows: 24 },
 ): Screen {
   const terminal = new headless.Terminal({ ...size, allowProposedApi: true })
-  const pty = spawn('/bin/sh', ['-c', line, 'sh', process.execPath, ...LOCKSTEP, ...args], {
+  const pty = spawn('/bin/sh', ['-c', line, 'sh', process.execPath, ...LOCKSTEP_ARGS, ...args], {
     ...size,
     cwd,
     env: { PATH: process.env['PATH'], TERM: 'xterm-256color', LANG: 'C.UTF-8', ...env },

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { lockstep } from '../harness/lockstep.js'
+import { runLockstep } from '../harness/lockstep.js'
 import { fleetFixture, type RunningFleet, simulate } from '../harness/simulator.js'
 
 const SOURCE = 'us-east-1/cluster-aaaaaaaaaaa'
@@ -29,5 +29,5 @@ test("--cluster doesn't get around a family of lockstep.yaml that has the passwo
 
 function sync({ env, dir }: RunningFleet) {
   const line = `users sync --cluster ${SOURCE} --cluster ${CLONE} --user app_crypto --from ${SOURCE} --admin second_officer --admin-password env:ADMIN --yes`
-  return lockstep(line.split(' '), { cwd: dir, env: { ...env, ADMIN: 'TEST-officer-2' } })
+  return runLockstep(line.split(' '), { cwd: dir, env: { ...env, ADMIN: 'TEST-officer-2' } })
 }

@@ -17,7 +17,11 @@ Retries.prototype.pauseAfter = function (error) {
   return pauseAfter.call(this, error, 0)
 }
 
-/** Runs a command in this process. The line begins with its ID, such as `rotate:start`. */
+/**
+ * Runs a command in this process, and returns its exit code and its output.
+ * @param line is split at spaces, and begins with the command's ID, such as `rotate:start`
+ * @param more further arguments, which may contain spaces
+ */
 export function run(line: string, ...more: string[]) {
   const [id = '', ...args] = line.split(/ +/)
   return capture(() => config.runCommand(id, [...args, ...more]))

@@ -1,4 +1,5 @@
-// Runs the simulated utilities in the test's process, because starting Node takes longer than most sessions.
+// Runs the simulated utilities in the test's process, because starting Node takes longer than most
+// sessions.
 import { EventEmitter } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -25,13 +26,16 @@ interface FakeProcess extends Pick<UtilityProcess, 'cwd' | 'env' | 'stdout' | 's
 // The exports of an import can't be replaced.
 const pty = createRequire(import.meta.url)('@lydell/node-pty')
 
-/** Fake process IDs are above Linux's highest, which is 2²². */
+/** The last fake process ID. They are all above Linux's highest, which is 2²². */
 let lastPid = 2 ** 23
 
-/** Each running utility has a function that kills it, under its fake process ID. */
+/** The function that kills each running utility, by its fake process ID. */
 const running = new Map<number, () => void>()
 
-/** Makes lockstep start simulated utilities in this process, and returns a function that undoes this. */
+/**
+ * Makes lockstep start simulated utilities in this process, and returns a function that undoes
+ * this.
+ */
 export function runUtilitiesInProcess(): () => void {
   const { spawn } = pty
   pty.spawn = (
@@ -60,7 +64,9 @@ export function runUtilitiesInProcess(): () => void {
   }
 }
 
-/** Starts a simulated utility on a fake terminal, and any other program on a real pseudo-terminal. */
+/**
+ * Starts a simulated utility on a fake terminal, and any other program on a real pseudo-terminal.
+ */
 export function inTerminal(file: string, args: readonly string[], env: Environment): FakeTerminal {
   const utility = findUtility(file, args)
   if (utility === null) return pty.spawn(file, args, { cols: 240, rows: 50, env })

@@ -1,4 +1,5 @@
-// Skips the tests whose program, or root, is missing. Only those of `npm run test:all` may need one.
+// Skips the tests whose program, or root, is missing. Only those of `npm run test:all` may need
+// one.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from '@jest/globals'

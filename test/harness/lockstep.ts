@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os'
 import { projectPath } from './project.js'
 
 /** Node's arguments for the real program. In so short a run, V8's optimizer only adds CPU time. */
-export const LOCKSTEP = ['--no-opt', projectPath('bin/run.js')]
+export const LOCKSTEP_ARGS = ['--no-opt', projectPath('bin/run.js')]
 
 /** Where and how a program runs. */
 export interface ProgramOptions {
-  /** The program gets these variables, and inherits only `PATH`. */
+  /** The program's variables. It inherits only `PATH`. */
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
   readonly stdin?: string
@@ -16,35 +16,44 @@ export interface ProgramOptions {
   readonly detached?: boolean
 }
 
-/** What a program has printed. `exitCode` is null if a signal ended it. */
-export interface Ended {
+/** The exit code and the output of a program. `exitCode` is null if a signal ended it. */
+export interface ProgramExit {
   readonly exitCode: number | null
   readonly stdout: string
   readonly stderr: string
 }
 
 /** A program that a test can still send signals to. */
-export interface Started {
+export interface RunningProgram {
   readonly child: ChildProcessWithoutNullStreams
-  readonly ended: Promise<Ended>
+  readonly ended: Promise<ProgramExit>
 }
 
-/** Runs the real program without a terminal. That takes about a second, so prefer its functions. */
-export function lockstep(args: readonly string[], options: ProgramOptions = {}): Promise<Ended> {
+/**
+ * Runs the real program to its end, without a terminal. That takes a second or two, so only the
+ * tests in test/e2e may do it.
+ */
+export function runLockstep(
+  args: readonly string[],
+  options: ProgramOptions = {},
+): Promise<ProgramExit> {
   return startLockstep(args, options).ended
 }
 
 /** Starts the real program, and doesn't wait for it. */
-export function startLockstep(args: readonly string[], options: ProgramOptions = {}): Started {
-  return startBin(process.execPath, [...LOCKSTEP, ...args], options)
+export function startLockstep(
+  args: readonly string[],
+  options: ProgramOptions = {},
+): RunningProgram {
+  return spawnProgram(process.execPath, [...LOCKSTEP_ARGS, ...args], options)
 }
 
 /** Starts any program, and collects its output. */
-export function startBin(
+export function spawnProgram(
   program: string,
   args: readonly string[],
   { env = {}, cwd = tmpdir(), stdin, detached = false }: ProgramOptions = {},
-): Started {
+): RunningProgram {
   const child = spawn(program, args, { cwd, detached, env: { PATH: process.env['PATH'], ...env } })
   const output = { stdout: '', stderr: '' }
   for (const name of ['stdout', 'stderr'] as const) {

@@ -14,7 +14,8 @@ export async function startMoto(): Promise<Moto> {
 }
 
 /**
- * Calls moto, which takes the Region and the service from a signature that it doesn't verify.
+ * Calls moto, and returns the body of its answer. moto takes the Region and the service from a
+ * signature that it doesn't verify.
  * @param target the action of a service that takes JSON. Without it, `body` is a form.
  * @throws if moto refuses the call
  */

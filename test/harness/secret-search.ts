@@ -1,11 +1,14 @@
 import { stripVTControlCharacters } from 'node:util'
 
-/** Any piece of this length counts as a leak, because an echo can be cut and a line can wrap. */
+/**
+ * The length from which a piece of a secret counts as a leak. An echo can be cut, and a line can
+ * wrap.
+ */
 const PIECE_LENGTH = 8
 
 /**
- * Returns a function that lists the forms of these secrets in a text, even if they are encoded, partial,
- * or split by control characters or escape sequences.
+ * Returns a function that lists the forms of these secrets in a text, even if they are encoded,
+ * partial, or split by control characters or escape sequences.
  */
 export function secretFinder(secrets: readonly string[]): (text: string) => string[] {
   const forms = [...new Set(secrets.flatMap(formsOf))]
@@ -23,7 +26,9 @@ export function secretFinder(secrets: readonly string[]): (text: string) => stri
   }
 }
 
-/** Returns the encodings of a secret. Base64 omits the ends, which depend on the surrounding bytes. */
+/**
+ * Returns the encodings of a secret. Base64 omits the ends, which depend on the surrounding bytes.
+ */
 function formsOf(secret: string): string[] {
   const bytes = Buffer.from(secret)
   const hex = bytes.toString('hex')

@@ -1,6 +1,6 @@
 import { createServer } from 'node:net'
 import { claimBlock } from '../../src/simulator/server/address-block.js'
-import { startBin } from './lockstep.js'
+import { spawnProgram } from './lockstep.js'
 
 /** Another project's server, which `await using` ends. */
 export interface RunningServer extends AsyncDisposable {
@@ -14,7 +14,7 @@ export function startServer(
   args: readonly string[],
   ready: RegExp,
 ): Promise<RunningServer> {
-  const { child, ended } = startBin(program, args)
+  const { child, ended } = spawnProgram(program, args)
   async function stop(): Promise<void> {
     child.kill('SIGKILL')
     await ended
@@ -31,15 +31,16 @@ export function startServer(
 }
 
 /** A loopback address on which no other test listens, until it's disposed of. */
-export interface OwnAddress extends AsyncDisposable {
+export interface ClaimedAddress extends AsyncDisposable {
   readonly host: string
 }
 
 /**
- * Claims an address for servers that can't choose a free port, so that they can be given fixed ones.
- * Finding a free port for them would be a race: the system may hand it out again before they listen.
+ * Claims an address for servers that can't choose a free port, so that they can be given fixed
+ * ones. Finding a free port for them would be a race: the system may hand it out again before they
+ * listen.
  */
-export async function claimAddress(): Promise<OwnAddress> {
+export async function claimAddress(): Promise<ClaimedAddress> {
   const block = await claimBlock('servers', 0, createServer)
   return {
     host: block.host,

@@ -22,9 +22,9 @@ import { projectPath } from './project.js'
 export interface RunningFleet extends AsyncDisposable {
   /** The simulator's temporary folder, which `stop` removes. */
   readonly dir: string
-  /** The ready line has the URL of the AWS endpoint and the paths of the utilities. */
+  /** What the simulator prints once it's ready, with its AWS endpoint and the utilities' paths. */
   readonly ready: ReadyLine
-  /** These variables point lockstep and AWS's clients at the simulator. */
+  /** The variables that point lockstep and AWS's clients at the simulator. */
   readonly env: Readonly<Record<string, string>>
   /** Returns the variables of `lockstep-sim env --host NAME`. */
   hostEnv(name: string): Promise<Readonly<Record<string, string>>>
@@ -34,10 +34,14 @@ export interface RunningFleet extends AsyncDisposable {
   check(user: string, password: string): Promise<PasswordCheck>
   /** Returns the keys of each HSM, in the order of `state`. */
   keys(): ListedKey[][]
-  /** Takes the arguments of `lockstep-sim fault`: `fault('unreachable', '--hsm', id)`. */
+  /**
+   * Injects a fault, from the arguments of `lockstep-sim fault`:
+   * `fault('unreachable', '--hsm', id)`.
+   */
   fault(...args: readonly string[]): Promise<FaultReport>
   /** Returns a function that restores all users, keys and secrets to what they are now. */
   snapshot(): () => void
+  /** Stops the simulator, and removes its folder. */
   stop(): Promise<void>
 }
 

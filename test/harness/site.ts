@@ -4,22 +4,33 @@ import { generateX25519Identity } from 'age-encryption'
 import type { RunEvent } from '../../src/core/io/io.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
 import type { Operation } from '../../src/simulator/hsm/protocol.js'
-import { type Ended, type ProgramOptions, type Started, startLockstep } from './lockstep.js'
+import {
+  type ProgramExit,
+  type ProgramOptions,
+  type RunningProgram,
+  startLockstep,
+} from './lockstep.js'
 import { readSecretValue } from './read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from './simulator.js'
 
-/** Nothing else looks like any eight characters of these passwords, and each needs escaping somewhere. */
+/**
+ * The passwords of a `Site`. They are made for finding leaks: no eight characters of them occur in
+ * other text, and each has characters that some encodings escape.
+ */
 export const PASSWORDS = {
   new: 'nQ7+w/Vx3"Kd&9zR%new1',
   old: 'oT4=m?Jb8<Lc$2sY%old2',
   admin: 'fH6~p;Gw5>Ue^1aX%adm3',
 }
 
-/** These settings keep the state in files. An identity opens them faster than a passphrase. */
+/**
+ * The settings that keep the state in files. An age identity opens them faster than a passphrase.
+ */
 export const FILE_STATE = { state: 'file:state', 'state-key': 'file:../state-key.input' }
 
-/** These flags rotate to `PASSWORDS.new`. */
+/** The flags of a rotation to `PASSWORDS.new` that asks no question. */
 export const TO_NEW = '--yes --new-password file:../new.input'
+/** The command line of a rotation to `PASSWORDS.new`. */
 export const ROTATE = `rotate start ${TO_NEW}`
 
 const REGIONS = ['us-east-1', 'eu-west-1']
@@ -27,16 +38,18 @@ const SECRET = 'hsm/payments'
 
 /** A host with a lockstep.yaml, and a simulator of two clones with one HSM each. */
 export class Site implements AsyncDisposable {
-  /** The program's working, home and temporary folder is inside the simulator's. */
+  /** The program's working, home and temporary folder, which is inside the simulator's. */
   readonly folder: string
-  readonly #runs: Started[] = []
+  readonly #runs: RunningProgram[] = []
   #listening: Disposable | undefined
 
   private constructor(readonly fleet: RunningFleet) {
     this.folder = join(fleet.dir, 'host')
   }
 
-  /** Starts the simulator, and writes the host's files. `settings` are further keys of the family. */
+  /**
+   * Starts the simulator, and writes the host's files. `settings` are further keys of the family.
+   */
   static async open(
     utility: UtilityName,
     settings: object = {},
@@ -71,22 +84,24 @@ export class Site implements AsyncDisposable {
     return { cwd: folder, env: { ...usual, ...env } }
   }
 
-  /** Starts the real program with the words of a line. */
+  /** Starts the real program. `line` has its arguments, separated by spaces. */
   start(
     line: string,
     { env, detached = false }: Pick<ProgramOptions, 'env' | 'detached'> = {},
-  ): Started {
+  ): RunningProgram {
     const run = startLockstep(line.split(' '), { ...this.host(env), detached })
     this.#runs.push(run)
     return run
   }
 
   /** Runs the real program to its end. */
-  run(line: string, env: Readonly<Record<string, string>> = {}): Promise<Ended> {
+  run(line: string, env: Readonly<Record<string, string>> = {}): Promise<ProgramExit> {
     return this.start(line, { env }).ended
   }
 
-  /** Calls `listener` at each request to an HSM, as `onHsmRequest` does, in place of an earlier one. */
+  /**
+   * Calls `listener` at each request to an HSM, as `onHsmRequest` does, in place of an earlier one.
+   */
   onRequest(listener: (operation: Operation) => void): void {
     this.#listening?.[Symbol.dispose]()
     this.#listening = onHsmRequest(listener)
@@ -135,6 +150,7 @@ export class Site implements AsyncDisposable {
       .map((line) => JSON.parse(line))
   }
 
+  /** Kills the programs that still run, and stops the simulator. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#listening?.[Symbol.dispose]()
     for (const { child } of this.#runs) child.kill('SIGKILL')

@@ -11,7 +11,7 @@ import {
 } from '../../src/hsm/api/hsm-client.js'
 import { type Target, targetsOf } from '../../src/hsm/api/target.js'
 import { UTILITY_LOCATIONS } from '../../src/hsm/client-config/installation.js'
-import { RecordingOperator } from '../harness/io.js'
+import { RecordingIo } from '../harness/io.js'
 import { simulate } from '../harness/simulator.js'
 
 export const A = 'cluster-aaaaaaaaaaa' as ClusterId
@@ -58,7 +58,7 @@ export async function startFleet(utility: UtilityName, options: FleetOptions = {
   const sim = await simulate({ version: 1, behaviour, families: [family] })
   cleanups.push(sim.stop)
   const utilityPath = sim.env[UTILITY_LOCATIONS[utility].programVariable]
-  const io = new RecordingOperator()
+  const io = new RecordingIo()
   const client = await clientOf(utility, { utilityPath, io, ...clientOptions })
 
   /** The first target of a cluster, as AWS lists it now. */
@@ -113,7 +113,7 @@ export async function startFleet(utility: UtilityName, options: FleetOptions = {
 /** Opens a client that knows no clusters. It's loaded late, so that a test can replace terminals. */
 export async function clientOf(utility: UtilityName, options: Partial<ClientOptions>) {
   const { openClient } = await import('../../src/hsm/open-client.js')
-  return openClient({ utility, io: new RecordingOperator(), listedClusters: () => [], ...options })
+  return openClient({ utility, io: new RecordingIo(), listedClusters: () => [], ...options })
 }
 
 export function idsOf(...targets: readonly Target[]): HsmId[] {

@@ -10,7 +10,7 @@ import type { UtilityName } from '../../src/core/model/utility.js'
 import { type Target, targetsOf } from '../../src/hsm/api/target.js'
 import { Transcript } from '../../src/hsm/api/transcript.js'
 import { errorOf } from '../assertions/errors.js'
-import { startBin } from '../harness/lockstep.js'
+import { spawnProgram } from '../harness/lockstep.js'
 import { onHsmRequest } from '../harness/simulator.js'
 import { tempFolders } from '../harness/temp-folder.js'
 import {
@@ -347,7 +347,7 @@ test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by 
     const send = { async beforeSend() {} }
     await session.login(target, admin, new Secret('${ADMIN_PASSWORD.reveal()}'), send)
     await session.setPassword(target, user, new Secret('${NEW.reveal()}'), send)`
-  const { child, ended } = startBin(process.execPath, ['--input-type=module'], {
+  const { child, ended } = spawnProgram(process.execPath, ['--input-type=module'], {
     stdin,
     env: { TMPDIR: sim.dir },
   })

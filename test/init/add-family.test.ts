@@ -11,15 +11,15 @@ import { errorOf } from '../assertions/errors.js'
 import { expectScreen } from '../assertions/screens.js'
 import { useAwsEnvironment } from '../aws/stand-ins.js'
 import { coldClone, serve } from '../discovery/fixture-regions.js'
-import { RecordingOperator } from '../harness/io.js'
+import { RecordingIo } from '../harness/io.js'
 
 const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
 const home = useAwsEnvironment()
-let io: RecordingOperator
+let io: RecordingIo
 let aws: Aws
 
 beforeEach(() => {
-  io = new RecordingOperator()
+  io = new RecordingIo()
   aws = openAws(io)
 })
 afterEach(() => nock.cleanAll())

@@ -11,7 +11,7 @@ import {
   parsePasswordSink,
 } from '../../src/password-delivery/get-password.js'
 import { errorOf } from '../assertions/errors.js'
-import { RecordingOperator } from '../harness/io.js'
+import { RecordingIo } from '../harness/io.js'
 import { secretFinder } from '../harness/secret-search.js'
 import { skipping } from '../harness/skip.js'
 import { tempFolders } from '../harness/temp-folder.js'
@@ -21,11 +21,11 @@ import { World } from '../world/world.js'
 const CREDENTIAL = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
 const newFolder = tempFolders()
 let folder: string
-let io: RecordingOperator
+let io: RecordingIo
 
 beforeEach(async () => {
   folder = await newFolder()
-  io = new RecordingOperator()
+  io = new RecordingIo()
   jest.replaceProperty(process, 'env', { PATH: process.env['PATH'], HOME: folder })
 })
 

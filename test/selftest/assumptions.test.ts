@@ -8,8 +8,8 @@ import type { Switches } from '../../src/simulator/core/switches.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { OLD } from '../hsm/fleet.js'
 import { FAILS_WITH } from './fails-with.js'
-import { testState } from './in-secrets-manager.js'
 import { type StandIns, startStandIns } from './stand-ins.js'
+import { describeStateTests } from './state-tests.js'
 
 afterAll(runUtilitiesInProcess())
 
@@ -18,9 +18,9 @@ describe.each(UTILITIES)('the simulated %s', (utility) => {
     checkHsms(assumption, await startStandIns({ utility, switches })),
   )
 
-  test("a wrong admin's password costs a lab one failed login", async () => {
-    const { sim, openHsmLab } = await startStandIns({ utility })
-    const testbed = await openHsmLab(OLD)
+  test("a wrong admin's password costs a testbed one failed login", async () => {
+    const { sim, openHsmTestbed } = await startStandIns({ utility })
+    const testbed = await openHsmTestbed(OLD)
     await expect(testbed.requireAdminEverywhere()).rejects.toThrow()
     const afterOne = await sim.state()
     await expect(testbed.openAsAdmin()).rejects.toThrow()
@@ -37,7 +37,7 @@ describe("the simulator's Secrets Manager", () => {
     await secrets.cleanUp()
     for (const secret of made) await expect(secret.describe()).rejects.toThrow('has no secret')
   })
-  testState(startStandIns)
+  describeStateTests(startStandIns)
 })
 
 test('each entry of FAILS_WITH belongs to a test', () => {
@@ -45,6 +45,7 @@ test('each entry of FAILS_WITH belongs to a test', () => {
   expect(ids).toEqual(expect.arrayContaining(Object.keys(FAILS_WITH)))
 })
 
+/** Declares a test that each assumption holds, and another that it fails with its `FAILS_WITH`. */
 function testAssumptions<Testbed>(
   assumptions: readonly Assumption<Testbed>[],
   check: (assumption: Assumption<Testbed>, switches?: Partial<Switches>) => Promise<void>,
@@ -58,14 +59,17 @@ function testAssumptions<Testbed>(
   }
 }
 
-/** Whether the assumption holds or not, every HSM must have its earlier users and keys afterward, and no others. */
+/**
+ * Tests an assumption, and cleans up. Whether the assumption holds or not, every HSM must have its
+ * earlier users and keys afterward, and no others.
+ */
 async function checkHsms(
   assumption: Assumption<HsmTestbed>,
-  { sim, openHsmLab }: StandIns,
+  { sim, openHsmTestbed }: StandIns,
 ): Promise<void> {
   const [before] = (await sim.state()).hsms
   const [keysBefore] = sim.keys()
-  const testbed = await openHsmLab()
+  const testbed = await openHsmTestbed()
   try {
     await assumption.test(testbed)
   } finally {

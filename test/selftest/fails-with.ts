@@ -1,6 +1,6 @@
 import type { Switches } from '../../src/simulator/core/switches.js'
 
-/** For a test of the selftest, the simulator's switches with which it must fail. */
+/** The simulator's switches with which a test of the selftest must fail, by that test's ID. */
 export const FAILS_WITH: Readonly<Record<string, Partial<Switches>>> = {
   'same-password': { acceptsSamePassword: false },
   'failure-count': { loginResetsFailures: false },

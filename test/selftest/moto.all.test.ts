@@ -3,8 +3,8 @@ import { SECRET_ASSUMPTIONS } from '../../src/selftest/secret-assumptions.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { isInstalled } from '../harness/installed.js'
 import { type Moto, startMoto } from '../harness/moto.js'
-import { testState } from './in-secrets-manager.js'
 import { startStandIns } from './stand-ins.js'
+import { describeStateTests } from './state-tests.js'
 
 afterAll(runUtilitiesInProcess())
 
@@ -37,5 +37,5 @@ describeWithMoto("moto's Secrets Manager", () => {
           lack.error,
         ))
   }
-  testState(() => startStandIns({ moto }))
+  describeStateTests(() => startStandIns({ moto }))
 })

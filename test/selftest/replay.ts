@@ -19,7 +19,7 @@ import {
   type TestClusters,
 } from '../../src/selftest/hsm-testbed.js'
 import type { RecordedTest, SelftestReport } from '../../src/selftest/report.js'
-import { RecordingOperator } from '../harness/io.js'
+import { RecordingIo } from '../harness/io.js'
 import { tempFolders } from '../harness/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -27,18 +27,19 @@ const newFolder = tempFolders()
 type Listing = RecordedTest['listings'][number]
 type Session = RecordedTest['sessions'][number]
 
+/** Parses the YAML that `selftest --out` has written, without validating it. */
 export function parseReport(text: string): SelftestReport {
   return parse(text, { maxAliasCount: -1 })
 }
 
 /**
- * Checks that each recorded test has the outcome that the report lists. The outcome is `diverged` if
- * lockstep types something that the transcript has no answer to.
+ * Checks that each recorded test has the outcome that the report lists. The outcome is `diverged`
+ * if lockstep types something that the transcript has no answer to.
  */
 export async function expectReplay(report: SelftestReport): Promise<void> {
   const { utility } = report
   using recorded = new RecordedUtility()
-  const io = withInterruptGuard(new RecordingOperator())
+  const io = withInterruptGuard(new RecordingIo())
   const clientConfig = join(await newFolder(), 'client.cfg')
   let client = await openClientFor(utility, report.transcript[0]?.listings[0], clientConfig)
 
@@ -46,10 +47,10 @@ export async function expectReplay(report: SelftestReport): Promise<void> {
   for (const { id, prefix, admin, listings, sessions } of report.transcript) {
     const { outcome } = report.tests.find((test) => test.id === id) ?? {}
     if (outcome === 'skipped') continue
-    const assumption = HSM_ASSUMPTIONS[utility].find((one) => one.id === id)
+    const assumption = HSM_ASSUMPTIONS[utility].find((candidate) => candidate.id === id)
     if (assumption === undefined) throw new Error(`The selftest has no test ${id}.`)
     const unread = [...listings]
-    const surroundings: TestbedDependencies = {
+    const dependencies: TestbedDependencies = {
       client,
       async reloadClient() {
         client = await openClientFor(utility, listings.at(-1), clientConfig)
@@ -57,22 +58,26 @@ export async function expectReplay(report: SelftestReport): Promise<void> {
       },
       isCutOff: async () => true,
       io,
-      adminOf: async () => ({ user: { type: 'CO', name: admin }, password: generatePassword() }),
+      readAdmin: async () => ({ user: { type: 'CO', name: admin }, password: generatePassword() }),
       readClusters: async () => withOneAddress(unread.shift() ?? listings.at(-1)),
       askPerson: async () => true,
     }
     recorded.load(sessions)
-    const testbed = new HsmTestbed(surroundings, await surroundings.readClusters(), prefix)
-    const { observation } = await runTest(assumption, testbed, io)
-    const seen = recorded.surprise ? { outcome: 'diverged', typed: recorded.surprise } : observation
-    if (seen.outcome !== outcome)
+    const testbed = new HsmTestbed(dependencies, await dependencies.readClusters(), prefix)
+    const { testOutcome } = await runTest(assumption, testbed, io)
+    const replayResult = recorded.unexpectedInput
+      ? { outcome: 'diverged', typed: recorded.unexpectedInput }
+      : testOutcome
+    if (replayResult.outcome !== outcome)
       throw new Error(
-        `The report has ${id} as ${outcome}, but the replay gave ${JSON.stringify(seen)}`,
+        `The report has ${id} as ${outcome}, but the replay gave ${JSON.stringify(replayResult)}`,
       )
   }
 }
 
-/** Opens a client on a host whose config lists these clusters, which a CLI without `--config` needs. */
+/**
+ * Opens a client on a host whose config lists these clusters, which a CLI without `--config` needs.
+ */
 function openClientFor(utility: UtilityName, listing: Listing | undefined, clientConfig: string) {
   const clusters = listing?.map(({ clusterId, hsms }) => ({
     type: 'hsm1',
@@ -89,12 +94,15 @@ function openClientFor(utility: UtilityName, listing: Listing | undefined, clien
     clientConfig: utility === 'cmu' ? undefined : clientConfig,
     // A transcript answers at once, so only a prompt that lockstep doesn't know takes this long.
     responseTimeoutMs: 20_000,
-    io: new RecordingOperator(),
+    io: new RecordingIo(),
     listedClusters: () => [],
   })
 }
 
-/** To choose between an HSM's two addresses, lockstep would connect to them. */
+/**
+ * Returns the clusters without their HSMs' second address. To choose between an HSM's two
+ * addresses, lockstep would connect to them.
+ */
 function withOneAddress(listing: Listing = []): TestClusters {
   return listing.map((cluster) => ({
     ...cluster,
@@ -102,10 +110,13 @@ function withOneAddress(listing: Listing = []): TestClusters {
   })) as unknown as TestClusters
 }
 
-/** Until it's disposed of, it answers for every program that lockstep starts in a terminal. */
+/**
+ * Plays recorded sessions in place of every program that lockstep starts in a terminal, until it's
+ * disposed of.
+ */
 class RecordedUtility {
   /** The first input since `load` that the transcript doesn't have. */
-  surprise: string | null = null
+  unexpectedInput: string | null = null
   #sessions: Session[] = []
   readonly #terminals: EventEmitter[] = []
   readonly #spies = [
@@ -120,7 +131,7 @@ class RecordedUtility {
 
   load(sessions: readonly Session[]): void {
     this.#sessions = [...sessions]
-    this.surprise = null
+    this.unexpectedInput = null
   }
 
   [Symbol.dispose](): void {
@@ -129,7 +140,7 @@ class RecordedUtility {
 
   #start(): IPty {
     const session = this.#sessions.shift()
-    if (session === undefined) this.surprise ??= '(another start of the utility)'
+    if (session === undefined) this.unexpectedInput ??= '(another start of the utility)'
     const turns = [...(session?.turns ?? [])]
     const events = new EventEmitter()
     function print(): void {
@@ -140,7 +151,7 @@ class RecordedUtility {
     const write = (text: string) => {
       const typed = turns.shift()?.typed
       if (typed !== HIDDEN_INPUT && text !== `${typed}\r`) {
-        this.surprise ??= text
+        this.unexpectedInput ??= text
         turns.length = 0
       }
       setImmediate(print)

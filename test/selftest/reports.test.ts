@@ -1,11 +1,11 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { anonymizer } from '../../src/selftest/anonymize.js'
+import { createAnonymizer } from '../../src/selftest/anonymize.js'
 import { projectPath } from '../harness/project.js'
 import { expectReplay, parseReport } from './replay.js'
 
-/** This folder is for reports from real clusters, as CONTRIBUTING.md describes. */
+/** The folder for reports from real clusters, as CONTRIBUTING.md describes. */
 const REPORTS = projectPath('fixtures/selftest')
 
 for (const name of existsSync(REPORTS) ? readdirSync(REPORTS) : [])
@@ -23,11 +23,11 @@ test.each([
   ['"serial-number": "5.3G1941-ICM000590"', '"serial-number": "serial-1"'],
   ['admin@cluster-tbaqkxd5ixe >', 'admin@cluster-00000000000000001 >'],
 ])('a report has placeholders in %s', (text, expected) => {
-  expect(anonymizer()(text)).toBe(expected)
+  expect(createAnonymizer()(text)).toBe(expected)
 })
 
 test('a report keeps versions, times, key references and commands', () => {
   const text =
     '5.17.1 2026-10-07T02:52:10Z 0x0000000000001234 0x000a000000001234 /opt/cloudhsm/etc/customerCA.crt attr.token=true --cluster-id hsm2m.medium Retry/Ignore/Abort?(R/I/A):'
-  expect(anonymizer()(text)).toBe(text)
+  expect(createAnonymizer()(text)).toBe(text)
 })

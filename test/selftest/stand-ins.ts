@@ -13,14 +13,17 @@ import { ADMIN, ADMIN_PASSWORD, APP, startFleet } from '../hsm/fleet.js'
 interface Options {
   readonly utility?: UtilityName
   readonly switches?: Partial<Switches> | undefined
-  /** A running moto replaces the simulator's Secrets Manager. */
+  /** A running moto, which replaces the simulator's Secrets Manager. */
   readonly moto?: Moto | undefined
 }
 
 /** What a test gets in place of AWS. */
 export type StandIns = Awaited<ReturnType<typeof startStandIns>>
 
-/** Starts a simulator that ends with the test. Its variables replace the host's, so that no real key is used. */
+/**
+ * Starts a simulator that ends with the test. Its variables replace the host's, so that no real key
+ * is used.
+ */
 export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }: Options = {}) {
   const behaviour = { promotedListedMs: 0, ...switches }
   // A real cluster may have other users' keys, and every crypto user sees the public ones.
@@ -34,29 +37,29 @@ export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }
   })
   const aws = openAws(io)
   if (moto) sendInTurn(aws)
-  async function openHsmLab(password = ADMIN_PASSWORD): Promise<HsmTestbed> {
-    const surroundings: TestbedDependencies = {
+  async function openHsmTestbed(password = ADMIN_PASSWORD): Promise<HsmTestbed> {
+    const dependencies: TestbedDependencies = {
       client,
       io,
       reloadClient: async () => {},
       isCutOff: async () => true,
-      adminOf: async () => ({ user: ADMIN, password }),
+      readAdmin: async () => ({ user: ADMIN, password }),
       readClusters: () => findClusters(aws, [a, b]),
       askPerson: ({ fault = '' }) => sim.fault(...fault.split(' ')).then(() => true),
     }
-    return new HsmTestbed(surroundings, await surroundings.readClusters(), 'selftest_')
+    return new HsmTestbed(dependencies, await dependencies.readClusters(), 'selftest_')
   }
   const secrets = new SecretTestbed(
     aws,
     [{ region: a.region }, { region: b.region }],
     async () => {},
   )
-  return { sim, aws, secrets, openHsmLab }
+  return { sim, aws, secrets, openHsmTestbed }
 }
 
 /**
- * moto's threads share a secret without a lock. On 5.1.22, each of 600 real races had one winner,
- * but in four a put got HTTP 500. So racing calls reach it one at a time.
+ * Makes calls to Secrets Manager go out one at a time, because moto's threads share a secret
+ * without a lock. On 5.1.22, each of 600 real races had one winner, but in four a put got HTTP 500.
  */
 function sendInTurn(aws: Aws): void {
   const inTurn = pLimit(1)

@@ -5,7 +5,7 @@ import { Message } from '../../core/errors/errors.js'
 import { type Step, stepLines } from '../../core/errors/step.js'
 import { formatCluster } from '../../core/model/cluster.js'
 import { formatList, pluralize, shortenList } from '../../core/text/format.js'
-import { COMMAND_GROUPS, UnexpectedResult } from '../../selftest/assumption.js'
+import { COMMAND_GROUPS, UnexpectedResultError } from '../../selftest/assumption.js'
 import type { ManualStep } from '../../selftest/hsm-testbed.js'
 import { assumptionsOf, type SelftestPlan } from '../../selftest/plan.js'
 import { SECRET_PREFIX } from '../../selftest/secret-testbed.js'
@@ -128,7 +128,7 @@ function explainFailure(test: TestResult): Block[] {
   const { id, outcome, otherwise, error } = test
   if (outcome === 'inconclusive')
     return [problem('unknown', error.text.withPrefix(`${id} couldn't finish: `), error.remedy)]
-  const reason = error instanceof UnexpectedResult ? new Message(otherwise) : error.text
+  const reason = error instanceof UnexpectedResultError ? new Message(otherwise) : error.text
   return [problem('failed', reason.withPrefix(`${id}: `))]
 }
 

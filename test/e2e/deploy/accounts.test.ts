@@ -10,7 +10,7 @@ import {
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { parse } from 'yaml'
-import { lockstep } from '../../harness/lockstep.js'
+import { runLockstep } from '../../harness/lockstep.js'
 import { accessTo, simulate } from '../../harness/simulator.js'
 import { readDeployFile } from './job.js'
 import { startRecorder } from './recorder.js'
@@ -22,7 +22,7 @@ const PEOPLE = '123456789012'
 const [OLD, ADMIN] = ['TEST-old-1', 'TEST-officer-1']
 const SOURCE = 'cluster-aaaaaaaaaaa'
 
-/** Leaves behind the key with which the hook acts, and the login that it gets. */
+/** A hook that saves its AWS access key ID, and the PIN that it gets, in files. */
 const HOOK = `echo "$AWS_ACCESS_KEY_ID" > $LOCKSTEP_REGION.key
 lockstep password get --pin --to file:$LOCKSTEP_REGION.pin`
 
@@ -56,8 +56,8 @@ beforeAll(async () => {
     'hsm-admin/payments': ADMIN,
     'hsm/payments': JSON.stringify({ username: 'app_a', password: OLD }),
   }
-  for (const [region, own] of Object.entries(ACCOUNTS)) {
-    for (const account of [own, PEOPLE]) {
+  for (const [region, regionAccount] of Object.entries(ACCOUNTS)) {
+    for (const account of [regionAccount, PEOPLE]) {
       const client = new SecretsManagerClient(accessWith(`AKIA${account}`, region))
       for (const [Name, SecretString] of Object.entries(values))
         await client.send(new CreateSecretCommand({ Name, SecretString }))
@@ -82,7 +82,8 @@ test("one file serves two accounts' jobs and a person, and each hook acts in its
   for (const [region, account] of Object.entries(ACCOUNTS)) {
     const { username, password } = await readCredential(account, region)
     const { hsms } = await fleet.check(`CU:${username}`, password)
-    expect([username, ...hsms.map(({ match }) => match)]).toEqual(['app_b', true, true])
+    expect(username).toBe('app_b')
+    expect(hsms.map(({ match }) => match)).toEqual([true, true])
     expect((await read(`${region}.pin`)) === `app_b:${password}`).toBe(true)
     expect(await accountOfHook(region)).toBe(account)
     expect((await readCredential(PEOPLE, region)).username).toBe('app_a')
@@ -162,7 +163,7 @@ function runAs(account: string, line: string) {
     AWS_CONFIG_FILE: join(fleet.dir, 'aws-config'),
     AWS_ENDPOINT_URL: recorder.url,
   }
-  return lockstep(line.split(' '), { cwd: fleet.dir, env })
+  return runLockstep(line.split(' '), { cwd: fleet.dir, env })
 }
 
 /** Works like `runAs`, and fails with the program's screen unless it exits with 0. */

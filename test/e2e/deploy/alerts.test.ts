@@ -1,41 +1,43 @@
-// Prometheus's rules, of the chart and of the units, evaluated by promtool. A series has a value for
-// each minute, in promtool's notation, and checks report at minutes 0, 30, 60 and so on.
+// Prometheus's rules, of the chart and of the units, evaluated by promtool. A series has a value
+// for each minute, in promtool's notation, and checks report at minutes 0, 30, 60 and so on.
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect } from '@jest/globals'
 import { parse } from 'yaml'
 import { testWith } from '../../harness/installed.js'
 import { tempFolders } from '../../harness/temp-folder.js'
-import { render, WITH_ALERTS } from './chart.js'
+import { renderChart, WITH_ALERTS } from './chart.js'
 import { readDeployFile, runTool } from './job.js'
 
-/** The minute in which every scene ends. */
+/** The minute in which every case ends. */
 const END = 150
 const RELEASE = 'helm_namespace="default",helm_release="lockstep"'
-const CHECKED = ofCheck('check_timestamp_seconds')
+const CHECKED = checkSeries('check_timestamp_seconds')
 const EU = 'hsm_region="eu-west-1"'
 const NEW_POD = 'pod="new"'
 
-/** The values of some series, and all that must fire, each from one minute to another without a gap. */
-interface Scene {
+/**
+ * The values of some series, and all that must fire, each from one minute to another without a gap.
+ */
+interface AlertCase {
   readonly series: Record<string, string>
   readonly fires: [alert: string, severity: 'critical' | 'warning', from: number, to: number][]
 }
 
-const SCENES_OF_CHECKS: Record<string, Scene> = {
+const CHECK_CASES: Record<string, AlertCase> = {
   'one bad check fires nothing': {
     series: {
-      [ofCheck('needs_attention')]: '1x29 0x120',
-      [ofCheck('keys_differ')]: '1x29 0x120',
-      [ofCheck('region_stopped', EU)]: '1x29 0x120',
+      [checkSeries('needs_attention')]: '1x29 0x120',
+      [checkSeries('keys_differ')]: '1x29 0x120',
+      [checkSeries('region_stopped', EU)]: '1x29 0x120',
     },
     fires: [],
   },
   'two bad checks page only for a stopped Region, until a good one': {
     series: {
-      [ofCheck('needs_attention')]: '1x59 0x90',
-      [ofCheck('keys_differ')]: '1x59 0x90',
-      [ofCheck('region_stopped', EU)]: '1x59 0x90',
+      [checkSeries('needs_attention')]: '1x59 0x90',
+      [checkSeries('keys_differ')]: '1x59 0x90',
+      [checkSeries('region_stopped', EU)]: '1x59 0x90',
     },
     fires: [
       ['LockstepNotReady', 'warning', 37, 59],
@@ -45,20 +47,20 @@ const SCENES_OF_CHECKS: Record<string, Scene> = {
   },
   'Regions that are stopped in turn fire nothing': {
     series: {
-      [ofCheck('region_stopped', 'hsm_region="us-east-1"')]: '1x29 0x120',
-      [ofCheck('region_stopped', EU)]: '0x29 1x29 0x90',
+      [checkSeries('region_stopped', 'hsm_region="us-east-1"')]: '1x29 0x120',
+      [checkSeries('region_stopped', EU)]: '0x29 1x29 0x90',
     },
     fires: [],
   },
   "a refusal pages at once, and goes on while checks can't tell": {
-    series: { [ofCheck('region_works', EU)]: '0x29 stale _x89 1x30' },
+    series: { [checkSeries('region_works', EU)]: '0x29 stale _x89 1x30' },
     fires: [['LockstepNotWorking', 'critical', 0, 119]],
   },
   'a failover ends the pages of the lost Region': {
     series: {
-      [ofCheck('region_works', EU)]: '0x29 stale',
-      [ofCheck('region_stopped', EU)]: '1x59 stale',
-      [ofCheck('region_in_service', EU)]: '1x59 0x90',
+      [checkSeries('region_works', EU)]: '0x29 stale',
+      [checkSeries('region_stopped', EU)]: '1x59 stale',
+      [checkSeries('region_in_service', EU)]: '1x59 0x90',
     },
     fires: [
       ['LockstepNotWorking', 'critical', 0, 59],
@@ -66,22 +68,22 @@ const SCENES_OF_CHECKS: Record<string, Scene> = {
     ],
   },
   'a failover warns after a day, until the failback': {
-    series: { [ofCheck('failover_age_seconds')]: '85000x29 86800x29 0x90' },
+    series: { [checkSeries('failover_age_seconds')]: '85000x29 86800x29 0x90' },
     fires: [['LockstepFailedOver', 'warning', 30, 59]],
   },
   "a new Pushgateway pod doesn't end an alert": {
     series: {
-      [ofCheck('needs_attention')]: '1x60 stale',
-      [ofCheck('needs_attention', NEW_POD)]: '_x90 1x60',
+      [checkSeries('needs_attention')]: '1x60 stale',
+      [checkSeries('needs_attention', NEW_POD)]: '_x90 1x60',
     },
     fires: [['LockstepNotReady', 'warning', 37, END]],
   },
   'a new Pushgateway pod during a healthy rotation fires nothing': {
     series: {
-      [ofCheck('region_stopped', EU)]: '1x28 stale',
-      [ofCheck('region_stopped', EU, NEW_POD)]: '_x30 0x120',
+      [checkSeries('region_stopped', EU)]: '1x28 stale',
+      [checkSeries('region_stopped', EU, NEW_POD)]: '_x30 0x120',
       [CHECKED]: '0x28 stale',
-      [ofCheck('check_timestamp_seconds', NEW_POD)]: '_x30 1800+60x120',
+      [checkSeries('check_timestamp_seconds', NEW_POD)]: '_x30 1800+60x120',
     },
     fires: [],
   },
@@ -104,48 +106,48 @@ const SCENES_OF_CHECKS: Record<string, Scene> = {
 }
 
 const FAILED_JOB = {
-  [ofCronJob('status_last_schedule_time')]: '5x150',
-  [ofCronJob('status_active')]: '1x9 0x140',
+  [cronJobSeries('status_last_schedule_time')]: '5x150',
+  [cronJobSeries('status_active')]: '1x9 0x140',
 }
 
-const SCENES_OF_CHART: Record<string, Scene> = {
+const CHART_CASES: Record<string, AlertCase> = {
   "another release's metrics fire nothing, and hide nothing": {
     series: {
       [CHECKED]: '0x150',
       [CHECKED.replace('default', 'other')]: '0+60x150',
-      [ofCheck('region_works', EU).replace('default', 'other')]: '0x150',
-      [ofCheck('needs_attention').replace('"lockstep"', '"other"')]: '1x150',
+      [checkSeries('region_works', EU).replace('default', 'other')]: '0x150',
+      [checkSeries('needs_attention').replace('"lockstep"', '"other"')]: '1x150',
     },
     fires: [['LockstepCheckMissing', 'warning', 98, END]],
   },
   'a job that succeeds fires nothing': {
-    series: { ...FAILED_JOB, [ofCronJob('status_last_successful_time')]: '1x9 6x140' },
+    series: { ...FAILED_JOB, [cronJobSeries('status_last_successful_time')]: '1x9 6x140' },
     fires: [],
   },
   'a failed job pages until the next one has succeeded': {
     series: {
       ...FAILED_JOB,
-      [ofCronJob('status_active')]: '1x9 0x29 1x29 0x80',
-      [ofCronJob('status_last_successful_time')]: '1x69 6x80',
+      [cronJobSeries('status_active')]: '1x9 0x29 1x29 0x80',
+      [cronJobSeries('status_last_successful_time')]: '1x69 6x80',
     },
     fires: [['LockstepJobFailed', 'critical', 15, 69]],
   },
   "a CronJob that is installed again doesn't inherit the failure": {
-    series: { ...FAILED_JOB, [ofCronJob('status_last_schedule_time')]: '5x29 stale' },
+    series: { ...FAILED_JOB, [cronJobSeries('status_last_schedule_time')]: '5x29 stale' },
     fires: [['LockstepJobFailed', 'critical', 15, 29]],
   },
   'a first job that fails pages until it is suspended': {
-    series: { ...FAILED_JOB, [ofCronJob('spec_suspend')]: '0x29 1x29 stale' },
+    series: { ...FAILED_JOB, [cronJobSeries('spec_suspend')]: '0x29 1x29 stale' },
     fires: [['LockstepJobFailed', 'critical', 15, 29]],
   },
 }
 
-const SCENES_OF_UNITS: Record<string, Scene> = {
+const UNIT_CASES: Record<string, AlertCase> = {
   'a failed job pages while the next one runs, until systemd forgets it': {
     series: {
-      [ofUnit('rotate', 'failed')]: '0x9 1x29 0x29 1x29 stale',
-      [ofUnit('rotate', 'activating')]: '1x9 0x29 1x29 0x29 stale',
-      [ofUnit('check', 'inactive')]: '1x150',
+      [unitSeries('rotate', 'failed')]: '0x9 1x29 0x29 1x29 stale',
+      [unitSeries('rotate', 'activating')]: '1x9 0x29 1x29 0x29 stale',
+      [unitSeries('check', 'inactive')]: '1x150',
     },
     fires: [['LockstepJobFailed', 'critical', 10, 99]],
   },
@@ -154,23 +156,23 @@ const SCENES_OF_UNITS: Record<string, Scene> = {
 const newFolder = tempFolders()
 
 describe("the chart's rules", () => {
-  for (const [name, scene] of Object.entries({ ...SCENES_OF_CHECKS, ...SCENES_OF_CHART }))
+  for (const [name, alertCase] of Object.entries({ ...CHECK_CASES, ...CHART_CASES }))
     testWith(['helm', 'promtool'], name, async () => {
-      await expectToFire((await render(WITH_ALERTS)).rule.spec, scene)
+      await expectToFire((await renderChart(WITH_ALERTS)).rule.spec, alertCase)
     })
 
   testWith('helm', "a severity among the alerts' labels replaces only critical", async () => {
     const prometheusRule = { enabled: true, alertLabels: { severity: 'page' } }
-    const { rule } = await render({ ...WITH_ALERTS, prometheusRule })
+    const { rule } = await renderChart({ ...WITH_ALERTS, prometheusRule })
     const severities = JSON.stringify(rule).match(/(?<="severity":")\w+/g)
     expect(new Set(severities)).toEqual(new Set(['page', 'warning']))
   })
 })
 
 describe("the units' rules", () => {
-  for (const [name, scene] of Object.entries({ ...SCENES_OF_CHECKS, ...SCENES_OF_UNITS }))
+  for (const [name, alertCase] of Object.entries({ ...CHECK_CASES, ...UNIT_CASES }))
     testWith('promtool', name, async () => {
-      await expectToFire(parse(readDeployFile('systemd/alerts.yaml')), scene)
+      await expectToFire(parse(readDeployFile('systemd/alerts.yaml')), alertCase)
     })
 })
 
@@ -178,14 +180,14 @@ testWith(
   'helm',
   "the units' rules are the chart's, except for its release and its job",
   async () => {
-    const ofChart = (await render(WITH_ALERTS)).rule.spec.groups[0].rules
-    const ofUnits = parse(readDeployFile('systemd/alerts.yaml')).groups[0].rules
-    for (const rule of ofChart) {
+    const chartRules = (await renderChart(WITH_ALERTS)).rule.spec.groups[0].rules
+    const unitRules = parse(readDeployFile('systemd/alerts.yaml')).groups[0].rules
+    for (const rule of chartRules) {
       rule.expr = rule.expr.replaceAll(/\{helm_.*?\}/g, '')
       rule.labels = { severity: rule.labels.severity }
     }
     const isShared = ({ alert }: { alert: string }) => alert !== 'LockstepJobFailed'
-    expect(ofUnits.filter(isShared)).toEqual(ofChart.filter(isShared))
+    expect(unitRules.filter(isShared)).toEqual(chartRules.filter(isShared))
   },
 )
 
@@ -203,29 +205,35 @@ testWith(
     await expectToPass(parse(readDeployFile('systemd/alerts.yaml')), {
       interval: '1m',
       input_series: [
-        { series: ofCheck('region_works', 'hsm_region="us-east-1"'), values: '1' },
-        { series: ofCheck('region_works', EU, 'region="us-east-1"'), values: '0' },
+        { series: checkSeries('region_works', 'hsm_region="us-east-1"'), values: '1' },
+        { series: checkSeries('region_works', EU, 'region="us-east-1"'), values: '0' },
       ],
       alert_rule_test: [{ alertname: 'LockstepNotWorking', eval_time: '1m', exp_alerts: [alert] }],
     })
   },
 )
 
-function ofCheck(metric: string, ...labels: string[]): string {
+function checkSeries(metric: string, ...labels: string[]): string {
   return `lockstep_${metric}{${[RELEASE, 'family="payments"', ...labels].join()}}`
 }
 
-function ofCronJob(metric: string): string {
+function cronJobSeries(metric: string): string {
   return `kube_cronjob_${metric}{namespace="default",cronjob="lockstep-rotate"}`
 }
 
-function ofUnit(job: string, state: string): string {
+function unitSeries(job: string, state: string): string {
   return `node_systemd_unit_state{name="lockstep-${job}.service",state="${state}"}`
 }
 
-/** Plays a scene. Unless it says otherwise, the checks report on time. */
-async function expectToFire(rules: object, { series, fires }: Scene): Promise<void> {
-  /** If an alert had changed its labels midway, each part would be shorter than the whole. */
+/**
+ * Checks that exactly a case's alerts fire. Unless its series say otherwise, the checks report on
+ * time.
+ */
+async function expectToFire(rules: object, { series, fires }: AlertCase): Promise<void> {
+  /**
+   * Returns a query for promtool that expects one value for each alert. If an alert had changed its
+   * labels midway, each part would be shorter than the whole.
+   */
   function query(expr: string, valueFor: (from: number, to: number) => number) {
     return {
       expr: `max by (alertname, severity) (${expr})`,

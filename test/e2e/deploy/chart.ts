@@ -3,21 +3,24 @@ import { parseAllDocuments } from 'yaml'
 import { projectPath } from '../../harness/project.js'
 import { CA_CERTIFICATE, readDeployFile, runTool } from './job.js'
 
+/** The chart's folder. */
 export const CHART = projectPath('deploy/helm')
-export const REQUIRED = {
+/** The values without which the chart doesn't render. */
+export const REQUIRED_VALUES = {
   settings: readDeployFile('lockstep.yaml'),
   caCertificate: CA_CERTIFICATE,
   slot: 1,
   image: { repository: 'example.com/lockstep', digest: `sha256:${'0'.repeat(64)}` },
 }
+/** The values that turn on the chart's rules for Prometheus. */
 export const WITH_ALERTS = {
   check: { pushgateway: 'http://pushgateway:9091' },
   prometheusRule: { enabled: true, labels: { release: 'prometheus' } },
 }
 
 /** Renders the chart with its required values and these, and returns its objects. */
-export async function render(values: object, namespace = 'default') {
-  const stdin = JSON.stringify({ ...REQUIRED, ...values })
+export async function renderChart(values: object, namespace = 'default') {
+  const stdin = JSON.stringify({ ...REQUIRED_VALUES, ...values })
   const text = await runTool(
     'helm',
     ['template', 'lockstep', CHART, '-n', namespace, '--values', '-'],
@@ -25,7 +28,7 @@ export async function render(values: object, namespace = 'default') {
   )
   const objects = parseAllDocuments(text).map((document) => document.toJS())
   function find(kind: string, name: string) {
-    return objects.find((one) => one.kind === kind && one.metadata.name === name)
+    return objects.find((object) => object.kind === kind && object.metadata.name === name)
   }
   return {
     config: find('ConfigMap', 'lockstep'),

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect } from '@jest/globals'
 import { blockOf } from '../../docs/code-blocks.js'
 import { testWith } from '../../harness/installed.js'
-import { startBin } from '../../harness/lockstep.js'
+import { spawnProgram } from '../../harness/lockstep.js'
 import { projectPath } from '../../harness/project.js'
 import { tempFolders } from '../../harness/temp-folder.js'
 
@@ -18,7 +18,7 @@ testWith('shellcheck', 'shellcheck accepts the scripts', async () => {
     'upgrade-chart.sh',
     '../.ci/check-image',
   ]
-  const { ended } = startBin('shellcheck', scripts, { cwd: projectPath('deploy') })
+  const { ended } = spawnProgram('shellcheck', scripts, { cwd: projectPath('deploy') })
   expect(await ended).toMatchObject({ exitCode: 0, stdout: '' })
 })
 
@@ -30,7 +30,7 @@ testWith('systemd-analyze', "systemd accepts the jobs' units, and that of the re
     .filter((name) => name.startsWith('lockstep-'))
     .map((name) => join(folder, name))
   // A misspelled key is only printed, and doesn't change the exit code.
-  const { ended } = startBin('systemd-analyze', [
+  const { ended } = spawnProgram('systemd-analyze', [
     'verify',
     '--man=no',
     '--recursive-errors=no',

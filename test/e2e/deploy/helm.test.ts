@@ -9,13 +9,16 @@ import { claimAddress, startServer } from '../../harness/servers.js'
 import { PASSWORDS, Site } from '../../harness/site.js'
 import { tempFolders } from '../../harness/temp-folder.js'
 import { ADMIN_TOKEN, KubeApi } from '../recipes/kube-api.js'
-import { CHART, REQUIRED, render, WITH_ALERTS } from './chart.js'
+import { CHART, REQUIRED_VALUES, renderChart, WITH_ALERTS } from './chart.js'
 import { CA_CERTIFICATE, runJob, runTool } from './job.js'
 import { planJobs, TOFU } from './module.js'
 
 const GUIDE = { page: 'docs/production-eks.md' }
 
-/** The Prometheus Operator's own definition isn't at hand, so this one keeps any field. */
+/**
+ * A definition of the kind PrometheusRule that keeps any field. The Prometheus Operator's own isn't
+ * at hand.
+ */
 const RULE_DEFINITION = {
   metadata: { name: 'prometheusrules.monitoring.coreos.com' },
   spec: {
@@ -56,7 +59,10 @@ testWith(
 
     function install(values: object): Promise<string> {
       const args = ['upgrade', '--install', 'lockstep', CHART, '-n', 'lockstep', '--values', '-']
-      return runTool('helm', args, { env, stdin: JSON.stringify({ ...REQUIRED, ...values }) })
+      return runTool('helm', args, {
+        env,
+        stdin: JSON.stringify({ ...REQUIRED_VALUES, ...values }),
+      })
     }
     const cwd = await newFolder()
     await cp(projectPath('deploy'), cwd, { recursive: true })
@@ -83,9 +89,12 @@ testWith(
       priorityClassName: 'high',
     })
     const { data } = await api.call('GET', '/api/v1/namespaces/lockstep/configmaps/lockstep')
-    expect(data.LOCKSTEP_SETTINGS).toBe(REQUIRED.settings)
+    expect(data.LOCKSTEP_SETTINGS).toBe(REQUIRED_VALUES.settings)
 
-    /** No pod runs here, so this gives the guide's rotation the output of `kubectl get pods`. */
+    /**
+     * Runs the guide's rotation. No pod runs here, so the shell code `getPods` stands in for
+     * `kubectl get pods`.
+     */
     function rotate(getPods: string): Promise<string> {
       const kubectl = `case "$5 $6" in 'get pods') ${getPods} ;; logs*) ;; *) command kubectl "$@" ;; esac`
       const rotation = blockOf('10. Watch the first rotation', 'sh', GUIDE)
@@ -122,7 +131,8 @@ testWith('helm', 'a missing or mistyped value is refused by name', async () => {
     [{ check: { intervalMinutes: 7 } }, /intervalMinutes/],
     [{ prometheusRule: { enabled: true } }, /needs check.pushgateway/],
   ]
-  for (const [values, message] of mistakes) await expect(render(values)).rejects.toThrow(message)
+  for (const [values, message] of mistakes)
+    await expect(renderChart(values)).rejects.toThrow(message)
 })
 
 testWith(
@@ -136,15 +146,17 @@ testWith(
     const plans = await planJobs(await newFolder(), choices)
     const starts: string[] = []
     for (const [index, { slot, interval }] of choices.entries()) {
-      const jobs = await render({ slot, check: { intervalMinutes: interval } })
+      const jobs = await renderChart({ slot, check: { intervalMinutes: interval } })
       for (const job of ['check', 'rotate'] as const) {
         const [minutes, hour, ...days] = jobs[job].spec.schedule.split(' ')
-        expect([hour, ...days]).toEqual([job === 'check' ? '*' : '3', '*', '*', '*'])
+        expect({ hour, days }).toEqual({ hour: job === 'check' ? '*' : '3', days: ['*', '*', '*'] })
         const onEcs = plans[index]?.[`aws_scheduler_schedule lockstep-${job}`]
         expect(onEcs.schedule_expression).toBe(`cron(${minutes} ${hour} * * ? *)`)
-        const own: string[] = minutes.split(',')
-        expect(own).toHaveLength(job === 'check' ? 60 / interval : 1)
-        starts.push(...own.map((minute) => `minute ${minute} with the interval ${interval}`))
+        const startMinutes: string[] = minutes.split(',')
+        expect(startMinutes).toHaveLength(job === 'check' ? 60 / interval : 1)
+        starts.push(
+          ...startMinutes.map((minute) => `minute ${minute} with the interval ${interval}`),
+        )
       }
     }
     expect([...new Set(starts)]).toEqual(starts)
@@ -168,8 +180,8 @@ testWith(
       check: { pushgateway },
     }
     const [production, staging] = [
-      await render(values, 'production'),
-      await render(values, 'staging'),
+      await renderChart(values, 'production'),
+      await renderChart(values, 'staging'),
     ]
 
     const env = { ...site.fleet.env, ...production.config.data, ADMIN: PASSWORDS.admin }

@@ -17,7 +17,7 @@ export interface Access {
   readonly resource: string
 }
 
-/** Decides as IAM does whether a trust policy allows a role an action, such as `sts:AssumeRole`. */
+/** Tells whether a trust policy allows a role an action, such as `sts:AssumeRole`. */
 export function trusts(policy: readonly Statement[], roleArn: string, action: string): boolean {
   const account = roleArn.replace(/role\/.*/, 'root')
   const effects = policy
@@ -31,7 +31,11 @@ export function trusts(policy: readonly Statement[], roleArn: string, action: st
   return effects.includes('Allow') && !effects.includes('Deny')
 }
 
-/** Decides as IAM does for an identity's policy: it needs an Allow, and any Deny wins. */
+/**
+ * Tells whether an identity's policy allows an access. As in IAM, it needs an Allow, and any Deny
+ * wins.
+ * @throws if a matching statement has a condition
+ */
 export function allows(policy: readonly Statement[], { action, resource }: Access): boolean {
   const effects = policy
     .filter(

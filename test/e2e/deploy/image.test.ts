@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { startBin } from '../../harness/lockstep.js'
+import { spawnProgram } from '../../harness/lockstep.js'
 import { projectPath } from '../../harness/project.js'
 import { PASSWORDS, ROTATE, Site } from '../../harness/site.js'
 import { tempFolders } from '../../harness/temp-folder.js'
@@ -34,15 +34,15 @@ test("a job and its hooks get the site's files from two variables", async () => 
 
 test("push-image.sh logs in to each repository's own Region, and prints only the digests", async () => {
   const bin = await newFolder()
-  const placeholders = {
+  const standIns = {
     docker:
       'echo "docker $*" >> calls; echo sha256:0123456789abcdef; test $1 != login || cat > /dev/null',
     aws: 'echo "aws $*" >> calls; echo sha256:digest',
   }
-  for (const [name, script] of Object.entries(placeholders))
+  for (const [name, script] of Object.entries(standIns))
     await writeFile(join(bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
   const repository = '111122223333.dkr.ecr.eu-west-1.amazonaws.com/lockstep'
-  const { ended } = startBin(projectPath('deploy/push-image.sh'), [repository], {
+  const { ended } = spawnProgram(projectPath('deploy/push-image.sh'), [repository], {
     cwd: bin,
     env: { PATH: `${bin}:${process.env['PATH']}` },
   })
@@ -108,9 +108,9 @@ test("the workflow's check of the image passes only if the utility reads descrip
   await using site = await Site.open('cloudhsm-cli', {}, { cliConfigOption: false })
   const host = site.host(await setUpLikeImage(site))
   const args = [projectPath('.ci/expect-connection.mjs')]
-  expect(await startBin(process.execPath, args, host).ended).toMatchObject({ exitCode: 0 })
+  expect(await spawnProgram(process.execPath, args, host).ended).toMatchObject({ exitCode: 0 })
   execFileSync('ln', ['-sf', 'host.cfg', 'cloudhsm-cli.cfg'], { cwd: site.fleet.dir })
-  expect(await startBin(process.execPath, args, host).ended).toMatchObject({ exitCode: 1 })
+  expect(await spawnProgram(process.execPath, args, host).ended).toMatchObject({ exitCode: 1 })
 })
 
 test('the build installs a tarball only if it has exactly one', async () => {
@@ -119,12 +119,15 @@ test('the build installs a tarball only if it has exactly one', async () => {
   // The test's folder stands in for the one in the image.
   const script = `npm() { true; }; ${step.replace('/tmp/package', folder)}`
   for (const [count, exitCode] of [1, 0, 1].entries()) {
-    expect(await startBin('sh', ['-c', script]).ended).toMatchObject({ exitCode })
+    expect(await spawnProgram('sh', ['-c', script]).ended).toMatchObject({ exitCode })
     await writeFile(join(folder, `${count}.tgz`), '')
   }
 })
 
-/** Does to the simulator's CloudHSM CLI what the Dockerfile does to AWS's, and returns its variables. */
+/**
+ * Does to the simulator's CloudHSM CLI what the Dockerfile does to AWS's, and returns its
+ * variables.
+ */
 async function setUpLikeImage({ fleet }: Site): Promise<Record<string, string>> {
   function inSimulator(text: string): string {
     return text.replaceAll(/\/opt\/cloudhsm\/(bin|etc)/g, fleet.dir)

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Ended, startBin } from '../../harness/lockstep.js'
+import { type ProgramExit, spawnProgram } from '../../harness/lockstep.js'
 import { projectPath } from '../../harness/project.js'
 
-/** A certificate's form, which is all that the module and the chart look at. */
+/** A text in the form of a certificate. The module and the chart check only that form. */
 export const CA_CERTIFICATE = '-----BEGIN CERTIFICATE-----\nVEVTVA==\n-----END CERTIFICATE-----\n'
 
 /** Returns the text of a file in deploy/. */
@@ -21,24 +21,24 @@ export async function runJob(
   scratch: string,
   [program = '', ...args]: readonly string[],
   env: Readonly<Record<string, string>>,
-): Promise<Ended> {
+): Promise<ProgramExit> {
   const bin = join(scratch, 'bin')
   await mkdir(bin)
   await symlink(projectPath('bin/run.js'), join(bin, 'lockstep'))
   const entrypoint = readDeployFile('entrypoint.sh').replaceAll('/scratch', scratch)
   await writeFile(join(bin, 'entrypoint.sh'), entrypoint, { mode: 0o755 })
   const PATH = `${bin}:${process.env['PATH']}`
-  const own = { PATH, HOME: scratch, TMPDIR: scratch, TINI_SUBREAPER: '1' }
-  return startBin(program, args, { cwd: scratch, env: { ...env, ...own } }).ended
+  const containerEnv = { PATH, HOME: scratch, TMPDIR: scratch, TINI_SUBREAPER: '1' }
+  return spawnProgram(program, args, { cwd: scratch, env: { ...env, ...containerEnv } }).ended
 }
 
 /** Runs a tool such as helm, and returns its output. It must succeed without a warning. */
 export async function runTool(
   program: string,
   args: readonly string[],
-  options: Parameters<typeof startBin>[2] = {},
+  options: Parameters<typeof spawnProgram>[2] = {},
 ): Promise<string> {
-  const { exitCode, stdout, stderr } = await startBin(program, args, options).ended
+  const { exitCode, stdout, stderr } = await spawnProgram(program, args, options).ended
   if (exitCode === 0 && stderr === '') return stdout
   throw new Error(`${program} ${args.join(' ')} exited with ${exitCode}:\n${stderr}${stdout}`)
 }

@@ -1,6 +1,6 @@
 // The jobs of deploy/ on the simulator, set up as docs/production-ecs.md says. A second family,
-// `signing`, is in another account, and has a secret outside hsm/. The first family's source uses the
-// job's own role, and its destination the role of the job's account.
+// `signing`, is in another account, and has a secret outside hsm/. The first family's source uses
+// the job's own role, and its destination the role of the job's account.
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CreateSecretCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
@@ -10,7 +10,7 @@ import { systemClock } from '../../../src/core/io/clock.js'
 import { run } from '../../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../../harness/in-process-utilities.js'
 import { testWith } from '../../harness/installed.js'
-import { startBin } from '../../harness/lockstep.js'
+import { spawnProgram } from '../../harness/lockstep.js'
 import { accessTo, simulate } from '../../harness/simulator.js'
 import { tempFolders } from '../../harness/temp-folder.js'
 import { allows, grantsOf, matches } from './iam.js'
@@ -162,12 +162,18 @@ describe('the policies', () => {
 describe("CloudWatch's alarms", () => {
   testWith(TOFU, 'each one finds its metric in a healthy check', async () => {
     const { stdout } = await succeed(await commandOf('check'))
-    expect(await seenBy('warning-not-ready', stdout)).toEqual(['payments 0', 'signing 0'])
-    expect(await seenBy('warning-keys', stdout)).toEqual(['payments 0', 'signing 0'])
-    expect(await seenBy('warning-failed-over', stdout)).toEqual(['payments 0', 'signing 0'])
-    expect(await seenBy('warning-check-missing', stdout)).toHaveLength(2)
-    expect(await seenBy('not-working', stdout)).toHaveLength(3)
-    expect(await seenBy('stopped', stdout)).toHaveLength(3)
+    expect(await metricsSelectedBy('warning-not-ready', stdout)).toEqual([
+      'payments 0',
+      'signing 0',
+    ])
+    expect(await metricsSelectedBy('warning-keys', stdout)).toEqual(['payments 0', 'signing 0'])
+    expect(await metricsSelectedBy('warning-failed-over', stdout)).toEqual([
+      'payments 0',
+      'signing 0',
+    ])
+    expect(await metricsSelectedBy('warning-check-missing', stdout)).toHaveLength(2)
+    expect(await metricsSelectedBy('not-working', stdout)).toHaveLength(3)
+    expect(await metricsSelectedBy('stopped', stdout)).toHaveLength(3)
   })
 
   testWith(TOFU, 'while a Region is lost, they see which of the others work', async () => {
@@ -175,8 +181,14 @@ describe("CloudWatch's alarms", () => {
     await lockUserIn(C)
     const { stdout } = await run(await commandOf('check'))
     await fleet.fault('region-lost', '--region', US, '--off')
-    expect(await seenBy('warning-not-ready', stdout)).toEqual(['payments 1', 'signing 1'])
-    expect(await seenBy('not-working', stdout)).toEqual([`payments ${EU} 1`, `signing ${EU} 0`])
+    expect(await metricsSelectedBy('warning-not-ready', stdout)).toEqual([
+      'payments 1',
+      'signing 1',
+    ])
+    expect(await metricsSelectedBy('not-working', stdout)).toEqual([
+      `payments ${EU} 1`,
+      `signing ${EU} 0`,
+    ])
   })
 
   testWith(TOFU, 'each rings for the bad value, and only check-missing for no data', async () => {
@@ -236,7 +248,7 @@ describe('systemd', () => {
   testWith('promtool', 'promtool accepts the metrics, even with a mistyped family', async () => {
     const { stdout: stdin } = await run('check --format prometheus signing', 'a"\\\n')
     expect(stdin.match(/^lockstep_ready/gm)).toHaveLength(2)
-    const { ended } = startBin('promtool', ['check', 'metrics'], { stdin })
+    const { ended } = spawnProgram('promtool', ['check', 'metrics'], { stdin })
     expect(await ended).toMatchObject({ exitCode: 0, stderr: '' })
   })
 })
@@ -250,25 +262,30 @@ function policiesIn(account: string, otherSecrets = OTHER_SECRETS) {
   })
 }
 
-/** Returns the module's jobs and alarms on ECS. Planning takes long, so all tests share one plan. */
+/**
+ * Returns the module's jobs and alarms on ECS. Planning takes long, so all tests share one plan.
+ */
 async function ecsJobs(): Promise<Resources> {
   planned ??= planJobs(await newFolder(), [{ slot: 1, interval: 30 }])
   const [resources = {}] = await planned
   return resources
 }
 
-/** Returns the recorded calls that IAM would deny, and what the job's policy allows that none needed. */
+/**
+ * Returns the recorded calls that IAM would deny, and what the job's policy allows that none
+ * needed.
+ */
 async function compareWithPolicies(job: Job) {
-  const own = (await policiesIn(HOME)).job_policies[job]
-  const member = (await policiesIn(MEMBER)).job_policies[job]
+  const homePolicy = (await policiesIn(HOME)).job_policies[job]
+  const memberPolicy = (await policiesIn(MEMBER)).job_policies[job]
 
   function isAllowed(call: RecordedCall): boolean {
     if (call.role === null || call.role === `arn:aws:iam::${HOME}:role/lockstep-${job}`)
-      return allows(own, call)
-    return call.role === `arn:aws:iam::${MEMBER}:role/lockstep-${job}` && allows(member, call)
+      return allows(homePolicy, call)
+    return call.role === `arn:aws:iam::${MEMBER}:role/lockstep-${job}` && allows(memberPolicy, call)
   }
   // Only Secrets Manager calls KMS, and these sessions have no tags and no source identity.
-  const grants = grantsOf(own).filter(
+  const grants = grantsOf(homePolicy).filter(
     ({ action }) => !/^kms:|TagSession|SourceIdentity/.test(action),
   )
   const { calls } = recorder
@@ -281,7 +298,7 @@ async function compareWithPolicies(job: Job) {
 }
 
 /** Returns the dimensions and the value of each metric in a log that an alarm's query selects. */
-async function seenBy(alarm: string, log: string): Promise<string[]> {
+async function metricsSelectedBy(alarm: string, log: string): Promise<string[]> {
   const { metric_query } = (await ecsJobs())[`aws_cloudwatch_metric_alarm lockstep-${alarm}`]
   const [selection] = metric_query[0].expression.split('GROUP BY')
   const [metric, namespace, ...dimensions] = selection.match(/\w+(?=")/g)

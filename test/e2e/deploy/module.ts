@@ -55,7 +55,7 @@ export async function planJobs(
   const [mock] = readDeployFile('terraform/tests/module.tftest.hcl').split(/^run /m)
   await writeFile(join(root, 'plan.tftest.hcl'), `${mock}run "plan" { command = plan }`)
 
-  const cwd = await initialize(deploy, 'terraform/plan')
+  const cwd = await initTofu(deploy, 'terraform/plan')
   const printed = await runTool('tofu', ['test', '-json', '-verbose'], { cwd })
   const messages = printed
     .trimEnd()
@@ -83,8 +83,8 @@ export function containerOf(resources: Resources, job: string): Attributes {
 }
 
 /**
- * Copies deploy/ into an empty folder as docs/production-ecs.md says, and adds a folder of plugins that has the
- * installed provider.
+ * Copies deploy/ into an empty folder as docs/production-ecs.md says, and adds a folder of plugins
+ * that has the installed provider.
  */
 export async function copyDeployFolder(deploy: string): Promise<string> {
   await cp(projectPath('deploy'), deploy, { recursive: true })
@@ -103,7 +103,7 @@ export async function copyDeployFolder(deploy: string): Promise<string> {
 }
 
 /** Runs `tofu init` in a root within such a copy, and returns that root's full path. */
-export async function initialize(deploy: string, path: string): Promise<string> {
+export async function initTofu(deploy: string, path: string): Promise<string> {
   const cwd = join(deploy, path)
   await runTool('tofu', ['init', `-plugin-dir=${join(deploy, 'plugins')}`], { cwd })
   return cwd

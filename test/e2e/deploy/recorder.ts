@@ -50,7 +50,7 @@ export async function startRecorder(endpoint: string, account: string) {
   return { url, calls, stop }
 }
 
-/** STS and SNS get a form, and the other services JSON. */
+/** Parses the body of a request. STS and SNS get a form, and the other services JSON. */
 function parseInput(body: string) {
   return body.startsWith('{') ? JSON.parse(body) : Object.fromEntries(new URLSearchParams(body))
 }

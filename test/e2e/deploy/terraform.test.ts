@@ -24,14 +24,14 @@ import {
   addressOf,
   containerOf,
   copyDeployFolder,
-  initialize,
+  initTofu,
   type Resources,
   TOFU,
 } from './module.js'
 
 /** The account that moto plays. */
 const ACCOUNT = '123456789012'
-const SITES = [
+const DEPLOYMENTS = [
   { region: 'us-east-1', cluster: 'cluster-aaaaaaaaaaa', slot: 1 },
   { region: 'eu-west-1', cluster: 'cluster-bbbbbbbbbbb', slot: 3 },
 ]
@@ -52,14 +52,14 @@ testWith(
   "the module's own tests pass, and the examples are valid, also in a cold Region without EKS",
   async () => {
     const deploy = await copyDeployFolder(await newFolder())
-    const module = await initialize(deploy, 'terraform')
+    const module = await initTofu(deploy, 'terraform')
     expect(await runTool('tofu', ['test', '-no-color'], { cwd: module })).toMatch(/ 0 failed/)
     const cold = join(deploy, 'terraform/examples/cold')
     await cp(join(deploy, 'terraform/examples/eks'), cold, { recursive: true })
     const locals = { region: 'eu-north-1', cluster_ids: [], eks_cluster: null }
     await writeFile(join(cold, 'override.tf.json'), JSON.stringify({ locals }))
     for (const example of ['eks', 'cold', 'systemd']) {
-      const cwd = await initialize(deploy, `terraform/examples/${example}`)
+      const cwd = await initTofu(deploy, `terraform/examples/${example}`)
       expect(await runTool('tofu', ['validate', '-no-color'], { cwd })).not.toContain('Warning')
     }
   },
@@ -74,7 +74,7 @@ testWith(
     using clusters = await startClusterStandIn()
     const env = variablesFor(clusters.url)
     const deploy = await copyDeployFolder(await newFolder())
-    const roots = await Promise.all(SITES.map((one) => writeRoot(deploy, one)))
+    const roots = await Promise.all(DEPLOYMENTS.map((deployment) => writeRoot(deploy, deployment)))
     function inEach(...args: string[]): Promise<string[]> {
       return Promise.all(roots.map((cwd) => runTool('tofu', [...args, '-no-color'], { cwd, env })))
     }
@@ -90,7 +90,7 @@ testWith(
     expectEachRoleToHaveItsPolicy(states[0] ?? {})
 
     // The second Region's job rotates, with moto's secrets and the simulator's HSMs.
-    for (const { region } of SITES) {
+    for (const { region } of DEPLOYMENTS) {
       await putSecret(region, 'hsm-admin/payments', PASSWORDS.admin)
       await putSecret(region, 'hsm/payments/app_crypto', `app_crypto:${PASSWORDS.old}`)
     }
@@ -103,11 +103,8 @@ testWith(
     expect(job).toMatchObject({ exitCode: 0 })
     const password = await readPassword()
     const { hsms } = await site.fleet.check('CU:app_crypto', password)
-    expect([password === PASSWORDS.old, ...hsms.map(({ match }) => match)]).toEqual([
-      false,
-      true,
-      true,
-    ])
+    expect(password === PASSWORDS.old).toBe(false)
+    expect(hsms.map(({ match }) => match)).toEqual([true, true])
     await inEach('plan', '-detailed-exitcode')
     await inEach('apply', '-refresh-only', '-auto-approve')
     expect(JSON.stringify(await Promise.all(roots.map(readState))).includes(password)).toBe(false)
@@ -116,7 +113,7 @@ testWith(
     await expect(runTool('tofu', ['plan', '-destroy'], { cwd, env })).rejects.toThrow(
       'prevent_destroy',
     )
-    using enforcing = await startPolicyEnforcer()
+    using enforcer = await startPolicyEnforcer()
     await writeFile(join(cwd, 'main.tf'), 'provider "aws" { region = "us-east-1" }')
     await writeFile(join(cwd, 'override.tf.json'), '{}')
     const removal = runTool(
@@ -124,7 +121,7 @@ testWith(
       ['apply', '-auto-approve', '-target=module.lockstep.module.secrets'],
       {
         cwd,
-        env: { ...env, AWS_ENDPOINT_URL_SECRETS_MANAGER: enforcing.url },
+        env: { ...env, AWS_ENDPOINT_URL_SECRETS_MANAGER: enforcer.url },
       },
     )
     await expect(removal).rejects.toThrow('AccessDeniedException')
@@ -142,7 +139,7 @@ testWith(
       await createCluster('us-east-1', id)
     const deploy = await copyDeployFolder(await newFolder())
     await cp(projectPath('test/e2e/deploy/foreign-root.tf'), join(deploy, 'root/main.tf'))
-    const cwd = await initialize(deploy, 'root')
+    const cwd = await initTofu(deploy, 'root')
     function tofu(...args: string[]): Promise<string> {
       return runTool('tofu', [...args, '-no-color'], { cwd, env: variablesFor(clusters.url) })
     }
@@ -191,7 +188,10 @@ function expectAlarmsToNotify(state: Resources): void {
   ])
 }
 
-/** A task that could start the rotation's task would become the HSMs' admin. */
+/**
+ * Checks that only the scheduler's role may start tasks. A task that could start the rotation's
+ * task would become the HSMs' admin.
+ */
 function expectOnlySchedulerToStartTasks(state: Resources): void {
   const policies = [...allOf(state, 'aws_iam_policy'), ...allOf(state, 'aws_iam_role_policy')]
   const starters = policies.filter(({ policy }) => /RunTask|PassRole/.test(policy))
@@ -237,7 +237,7 @@ async function readState(root: string): Promise<Resources> {
 }
 
 /** Copies the example for a Region, gives it that Region's values, and creates its cluster. */
-async function writeRoot(deploy: string, { region, cluster, slot }: (typeof SITES)[number]) {
+async function writeRoot(deploy: string, { region, cluster, slot }: (typeof DEPLOYMENTS)[number]) {
   const path = `terraform/regions/${region}`
   await mkdir(join(deploy, path), { recursive: true })
   await writeFile(join(deploy, path, 'main.tf'), readDeployFile('terraform/examples/ecs/main.tf'))
@@ -249,15 +249,17 @@ async function writeRoot(deploy: string, { region, cluster, slot }: (typeof SITE
     vpc_id: /<vpcId>(.+?)</.exec(vpcs)?.[1],
     image: `${ACCOUNT}.dkr.ecr.${region}.amazonaws.com/lockstep@sha256:${'0'.repeat(64)}`,
     rotate_hour: 3,
-    accounts: Object.fromEntries(SITES.map((one) => [one.region, ACCOUNT])),
+    accounts: Object.fromEntries(DEPLOYMENTS.map((deployment) => [deployment.region, ACCOUNT])),
     create_account_roles: slot === 1,
   }
   await writeFile(join(deploy, path, 'override.tf.json'), JSON.stringify({ locals }))
   await createCluster(region, cluster)
-  return initialize(deploy, path)
+  return initTofu(deploy, path)
 }
 
-/** Creates what AWS would create with a cluster: its audit log, and a security group of its name. */
+/**
+ * Creates what AWS would create with a cluster: its audit log, and a security group of its name.
+ */
 async function createCluster(region: string, cluster: string): Promise<void> {
   const logGroup = JSON.stringify({ logGroupName: `/aws/cloudhsm/${cluster}` })
   await call(region, 'logs', logGroup, 'Logs_20140328.CreateLogGroup')
@@ -273,12 +275,15 @@ function variablesFor(clustersUrl: string): Record<string, string> {
   }
 }
 
-/** moto's clusters have no security group, so this lists each cluster with the group of its name. */
+/**
+ * Starts a server that lists each cluster with the security group of its name. moto's clusters have
+ * none.
+ */
 function startClusterStandIn() {
   return listenOnLoopback(
     createServer(async (request, response) => {
       const [ClusterId] = JSON.parse(await text(request)).Filters.clusterIds
-      const region = SITES.find(({ cluster }) => cluster === ClusterId)?.region ?? 'us-east-1'
+      const region = DEPLOYMENTS.find(({ cluster }) => cluster === ClusterId)?.region ?? 'us-east-1'
       const groups = await call(
         region,
         'ec2',
@@ -290,7 +295,10 @@ function startClusterStandIn() {
   )
 }
 
-/** moto ignores a secret's policy. This proxy refuses what the policy denies at that moment. */
+/**
+ * Starts a proxy that refuses what a secret's policy denies at that moment. moto ignores that
+ * policy.
+ */
 function startPolicyEnforcer() {
   return listenOnLoopback(
     createServer(async (request, response) => {

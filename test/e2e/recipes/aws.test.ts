@@ -6,7 +6,7 @@ import { testWith } from '../../harness/installed.js'
 import { callMoto, type Moto, startMoto } from '../../harness/moto.js'
 import { PASSWORDS, ROTATE } from '../../harness/site.js'
 import { EcsTasks } from './ecs-tasks.js'
-import { OLD_PIN, REGIONS, Scene, type SceneRegion } from './scene.js'
+import { OLD_PIN, REGIONS, RecipeFixture, type RecipeRegion } from './fixture.js'
 
 const PROGRAMS = ['aws', 'moto_server', 'curl', 'xargs']
 const TARGETS = {
@@ -25,9 +25,9 @@ testWith(
   PROGRAMS,
   "the recipe for ECS restarts each service with its Region's secret, and lists its permissions",
   async () => {
-    await using scene = await Scene.open(blockOf('ECS', 'yaml'))
-    const { called } = await addEcs(scene, { 'us-east-1': 6, 'eu-west-1': 1 })
-    await scene.expectToWork()
+    await using fixture = await RecipeFixture.open(blockOf('ECS', 'yaml'))
+    const { called } = await addEcs(fixture, { 'us-east-1': 6, 'eu-west-1': 1 })
+    await fixture.expectToWork()
     expect(await Promise.all(REGIONS.map(readCount))).toEqual([6, 1])
     expect(called).toEqual(new Set(sectionOf('ECS').match(/\becs:\w+/g)))
   },
@@ -35,25 +35,27 @@ testWith(
 
 testWith(PROGRAMS, 'the recipe for ECS waits until hundreds of tasks have drained', async () => {
   // Without wait-for-logout, the rotation fails if the hook returns while a task is logged in.
-  await using scene = await Scene.open(blockOf('ECS', 'yaml'), { 'wait-for-logout': '0s' })
-  const { tasks } = await addEcs(scene, { 'us-east-1': 250, 'eu-west-1': 2 })
+  await using fixture = await RecipeFixture.open(blockOf('ECS', 'yaml'), {
+    'wait-for-logout': '0s',
+  })
+  const { tasks } = await addEcs(fixture, { 'us-east-1': 250, 'eu-west-1': 2 })
   tasks['us-east-1'].waitsThatGiveUp = 1
-  await scene.run(ROTATE, 0)
-  expect((await scene.site.passwords()).hsms).toEqual(['new', 'new'])
+  await fixture.run(ROTATE, 0)
+  expect((await fixture.site.passwords()).hsms).toEqual(['new', 'new'])
   expect(await Promise.all(REGIONS.map(readCount))).toEqual([250, 2])
 })
 
 testWith(PROGRAMS, 'the recipe for ECS fails if its tasks never stop', async () => {
-  await using scene = await Scene.open(blockOf('ECS', 'yaml'))
-  const { tasks } = await addEcs(scene)
+  await using fixture = await RecipeFixture.open(blockOf('ECS', 'yaml'))
+  const { tasks } = await addEcs(fixture)
   tasks['us-east-1'].waitsThatGiveUp = Number.POSITIVE_INFINITY
-  expect(await scene.runHook('before-change')).toContain('TasksStopped failed')
+  expect(await fixture.runHook('before-change')).toContain('TasksStopped failed')
 })
 
 testWith(PROGRAMS, "the recipe for ECS keeps a Region's number of tasks", async () => {
-  await using scene = await Scene.open(blockOf('ECS', 'yaml'))
-  const { tasks } = await addEcs(scene)
-  await scene.expectToKeep({
+  await using fixture = await RecipeFixture.open(blockOf('ECS', 'yaml'))
+  const { tasks } = await addEcs(fixture)
+  await fixture.expectToKeepCount({
     get: () => readCount('us-east-1'),
     async set(desiredCount) {
       await call('us-east-1', 'ecs', 'UpdateService', { ...SERVICE, desiredCount })
@@ -64,11 +66,11 @@ testWith(PROGRAMS, "the recipe for ECS keeps a Region's number of tasks", async 
 })
 
 testWith(PROGRAMS, "the recipe for ECS changes nothing if it can't read the number", async () => {
-  await using scene = await Scene.open(blockOf('ECS', 'yaml'))
-  const { denied } = await addEcs(scene)
+  await using fixture = await RecipeFixture.open(blockOf('ECS', 'yaml'))
+  const { denied } = await addEcs(fixture)
   denied.add('ecs:DescribeServices')
-  expect(await scene.runHook('before-change')).toContain('AccessDenied')
-  expect(await scene.runHook('after-change')).toContain('AccessDenied')
+  expect(await fixture.runHook('before-change')).toContain('AccessDenied')
+  expect(await fixture.runHook('after-change')).toContain('AccessDenied')
   expect(await readCount('us-east-1')).toBe(2)
 })
 
@@ -76,10 +78,10 @@ testWith(
   PROGRAMS,
   "a tag can't make the recipe for ECS send its environment to a stranger",
   async () => {
-    await using scene = await Scene.open(blockOf('ECS', 'yaml'))
-    await addEcs(scene, { 'us-east-1': 0, 'eu-west-1': 0 })
+    await using fixture = await RecipeFixture.open(blockOf('ECS', 'yaml'))
+    await addEcs(fixture, { 'us-east-1': 0, 'eu-west-1': 0 })
     let requests = 0
-    const stranger = await scene.serve((_, response) => {
+    const stranger = await fixture.serve((_, response) => {
       requests += 1
       response.end('{}')
     })
@@ -87,52 +89,56 @@ testWith(
     const resourceArn = (await readService('us-east-1')).serviceArn
     await call('us-east-1', 'ecs', 'TagResource', { resourceArn, tags: [{ key: TAG, value }] })
 
-    expect(await scene.runHook('before-change')).toBeNull()
-    const failure = await scene.runHook('after-change')
+    expect(await fixture.runHook('before-change')).toBeNull()
+    const failure = await fixture.runHook('after-change')
     expect(requests).toBe(0)
     expect(failure).toContain("lockstep-count isn't a number")
   },
 )
 
 testWith(PROGRAMS, 'the recipe for ECS fails if the saved number of tasks is gone', async () => {
-  await using scene = await Scene.open(blockOf('ECS', 'yaml'))
-  await addEcs(scene)
-  expect(await scene.runHook('before-change')).toBeNull()
+  await using fixture = await RecipeFixture.open(blockOf('ECS', 'yaml'))
+  await addEcs(fixture)
+  expect(await fixture.runHook('before-change')).toBeNull()
   const resourceArn = (await readService('us-east-1')).serviceArn
   await call('us-east-1', 'ecs', 'UntagResource', { resourceArn, tagKeys: [TAG] })
-  expect(await scene.runHook('after-change')).toContain('scale signer by hand')
+  expect(await fixture.runHook('after-change')).toContain('scale signer by hand')
 })
 
 testWith(PROGRAMS, "the recipe for Parameter Store replaces each Region's parameter", async () => {
-  await using scene = await Scene.open(variationOf('ECS', 'Parameter Store'), WITHOUT_SECRET)
-  await addEcs(scene)
+  await using fixture = await RecipeFixture.open(
+    variationOf('ECS', 'Parameter Store'),
+    WITHOUT_SECRET,
+  )
+  await addEcs(fixture)
   const Name = '/signer/pin'
   for (const region of REGIONS)
     await call(region, 'ssm', 'PutParameter', { Name, Type: 'SecureString', Value: OLD_PIN })
-  scene.readPin = async (region) =>
+  fixture.readPin = async (region) =>
     (await call(region, 'ssm', 'GetParameter', { Name, WithDecryption: true })).Parameter.Value
-  await scene.expectToWork()
+  await fixture.expectToWork()
 })
 
 testWith(PROGRAMS, 'the recipe for another form delivers a bare password', async () => {
-  await using scene = await Scene.open(
+  await using fixture = await RecipeFixture.open(
     variationOf('ECS', 'A secret of another form'),
     WITHOUT_SECRET,
   )
-  await addEcs(scene)
+  await addEcs(fixture)
   const Name = 'signer/password'
   for (const region of REGIONS)
     await call(region, 'secretsmanager', 'CreateSecret', { Name, SecretString: PASSWORDS.old })
-  scene.readPin = async (region) =>
+  fixture.readPin = async (region) =>
     `app_crypto:${(await call(region, 'secretsmanager', 'GetSecretValue', { SecretId: Name })).SecretString}`
-  await scene.expectToWork()
+  await fixture.expectToWork()
 })
 
 /**
- * Creates each Region's service in an empty moto, and points the hooks' AWS CLI at a proxy that plays its tasks.
+ * Creates each Region's service in an empty moto, and points the hooks' AWS CLI at a proxy that
+ * plays its tasks.
  * @returns the tasks, the IAM actions that the hooks have called, and those that the proxy denies
  */
-async function addEcs(scene: Scene, counts = { 'us-east-1': 2, 'eu-west-1': 2 }) {
+async function addEcs(fixture: RecipeFixture, counts = { 'us-east-1': 2, 'eu-west-1': 2 }) {
   moto ??= startMoto()
   await fetch(`${(await moto).endpoint}/moto-api/reset`, { method: 'POST' })
   for (const region of REGIONS) {
@@ -143,14 +149,14 @@ async function addEcs(scene: Scene, counts = { 'us-east-1': 2, 'eu-west-1': 2 })
     await call(region, 'ecs', 'CreateService', { ...service, desiredCount: counts[region] })
   }
   const tasks = {
-    'us-east-1': new EcsTasks(scene, 'us-east-1', counts['us-east-1']),
-    'eu-west-1': new EcsTasks(scene, 'eu-west-1', counts['eu-west-1']),
+    'us-east-1': new EcsTasks(fixture, 'us-east-1', counts['us-east-1']),
+    'eu-west-1': new EcsTasks(fixture, 'eu-west-1', counts['eu-west-1']),
   }
   const called = new Set<string>()
   const denied = new Set<string>()
 
   async function answer(
-    region: SceneRegion,
+    region: RecipeRegion,
     service: keyof typeof TARGETS,
     action: string,
     body: string,
@@ -167,14 +173,14 @@ async function addEcs(scene: Scene, counts = { 'us-east-1': 2, 'eu-west-1': 2 })
     return output
   }
 
-  const url = await scene.serve(async (request, response) => {
+  const url = await fixture.serve(async (request, response) => {
     const [, region, service] =
       /\/\d{8}\/(.+?)\/(.+?)\//.exec(request.headers.authorization ?? '') ?? []
     const action = String(request.headers['x-amz-target']).split('.')[1] ?? ''
     const body = await text(request)
     try {
       const output = await answer(
-        region as SceneRegion,
+        region as RecipeRegion,
         service as keyof typeof TARGETS,
         action,
         body,
@@ -186,21 +192,21 @@ async function addEcs(scene: Scene, counts = { 'us-east-1': 2, 'eu-west-1': 2 })
         .end(JSON.stringify({ __type: 'ClientException', message: String(error) }))
     }
   })
-  await scene.addProgram('aws', `real --endpoint-url ${url} "$@"`)
+  await fixture.addProgram('aws', `real --endpoint-url ${url} "$@"`)
   return { tasks, called, denied }
 }
 
-async function readCount(region: SceneRegion): Promise<number> {
+async function readCount(region: RecipeRegion): Promise<number> {
   return (await readService(region)).desiredCount
 }
 
-async function readService(region: SceneRegion) {
+async function readService(region: RecipeRegion) {
   const input = { cluster: 'apps', services: ['signer'] }
   return (await call(region, 'ecs', 'DescribeServices', input)).services[0]
 }
 
 async function call(
-  region: SceneRegion,
+  region: RecipeRegion,
   service: keyof typeof TARGETS,
   action: string,
   input: object,

@@ -1,27 +1,31 @@
-import type { Scene, SceneRegion } from './scene.js'
+import type { RecipeFixture, RecipeRegion } from './fixture.js'
 
 /** The most tasks that ListTasks returns, and that DescribeTasks takes. */
 const LIMIT = 100
 
 /**
- * The tasks of one Region's service behind a load balancer. After the service is set to 0, the application stays
- * logged in until its last task has drained. No time passes here: a task has drained once a hook waits for it.
+ * The tasks of one Region's service behind a load balancer. After the service is set to 0, the
+ * application stays logged in until its last task has drained. No time passes here: a task has
+ * drained once a hook waits for it.
  */
 export class EcsTasks {
-  /** How many waits fail first. The AWS CLI then exits as it does when it gives up after ten minutes. */
+  /**
+   * How many waits fail first. The AWS CLI then exits as it does when it gives up after ten
+   * minutes.
+   */
   waitsThatGiveUp = 0
   #tasks: { taskArn: string; desiredStatus: string; lastStatus: string }[] = []
   #desiredCount = 0
 
   constructor(
-    private readonly scene: Scene,
-    private readonly region: SceneRegion,
+    private readonly fixture: RecipeFixture,
+    private readonly region: RecipeRegion,
     count: number,
   ) {
     this.#replaceTasks(count)
   }
 
-  /** Follows an UpdateService. */
+  /** Drains or replaces the tasks, as ECS does after an UpdateService. */
   async update(input: { desiredCount: number; forceNewDeployment?: boolean }): Promise<void> {
     if (input.desiredCount === 0) {
       this.#desiredCount = 0
@@ -30,7 +34,7 @@ export class EcsTasks {
         task.desiredStatus = 'STOPPED'
     } else if (this.#desiredCount === 0 || input.forceNewDeployment) {
       this.#replaceTasks(input.desiredCount)
-      await this.scene.restart(this.region)
+      await this.fixture.restart(this.region)
     }
   }
 
@@ -62,7 +66,7 @@ export class EcsTasks {
     const tasks = this.#tasks.filter(({ taskArn }) => arns.includes(taskArn))
     for (const task of tasks) task.lastStatus = 'STOPPED'
     if (this.#tasks.every(({ lastStatus }) => lastStatus === 'STOPPED'))
-      await this.scene.signers[this.region].stop()
+      await this.fixture.signers[this.region].stop()
     return { tasks }
   }
 

@@ -6,22 +6,22 @@ import { blockOf, variationOf } from '../../docs/code-blocks.js'
 import { testWith } from '../../harness/installed.js'
 import { claimAddress, startServer } from '../../harness/servers.js'
 import { PASSWORDS } from '../../harness/site.js'
-import { OLD_PIN, REGIONS, Scene, type SceneRegion } from './scene.js'
+import { OLD_PIN, REGIONS, RecipeFixture, type RecipeRegion } from './fixture.js'
 
 const ROOT_TOKEN = 'TEST-root-token'
 const ENTRY = 'secret/data/hsm/payments'
 
 testWith('curl', 'the recipe for a file delivers the PIN, and the file stays private', async () => {
-  await using scene = await Scene.open(blockOf('systemd with a file', 'yaml'))
-  function fileIn(region: SceneRegion): string {
-    return join(scene.site.folder, `signer.${region}.example.com/pin`)
+  await using fixture = await RecipeFixture.open(blockOf('systemd with a file', 'yaml'))
+  function fileIn(region: RecipeRegion): string {
+    return join(fixture.site.folder, `signer.${region}.example.com/pin`)
   }
   for (const region of REGIONS) {
     await mkdir(join(fileIn(region), '..'))
     await writeFile(fileIn(region), `${OLD_PIN}, and longer than the new one`, { mode: 0o600 })
   }
-  scene.readPin = (region) => readFile(fileIn(region), 'utf8')
-  await scene.expectToWork()
+  fixture.readPin = (region) => readFile(fileIn(region), 'utf8')
+  await fixture.expectToWork()
   expect((await stat(fileIn('eu-west-1'))).mode & 0o777).toBe(0o600)
 })
 
@@ -29,26 +29,29 @@ testWith(
   ['vault', 'curl'],
   "the recipe for Vault keeps the entry's other keys, and prints no token",
   async () => {
-    await using scene = await Scene.open(variationOf('systemd with a file', 'Vault'))
+    await using fixture = await RecipeFixture.open(variationOf('systemd with a file', 'Vault'))
     await using address = await claimAddress()
     // Each Vault takes the next port too.
-    await using us = await startVault(scene, `${address.host}:2240`)
-    await using eu = await startVault(scene, `${address.host}:2250`)
+    await using us = await startVault(fixture, `${address.host}:2240`)
+    await using eu = await startVault(fixture, `${address.host}:2250`)
     const vaults = { 'us-east-1': us, 'eu-west-1': eu }
     const addresses = REGIONS.map((region) => `*${region}*) VAULT_ADDR=${vaults[region].url} ;;`)
-    await scene.addProgram('vault', `case $VAULT_ADDR in ${addresses.join(' ')} esac; real "$@"`)
-    scene.readPin = async (region) => {
+    await fixture.addProgram('vault', `case $VAULT_ADDR in ${addresses.join(' ')} esac; real "$@"`)
+    fixture.readPin = async (region) => {
       const { username, password } = (await vaults[region].call(ENTRY)).data.data
       return `${username}:${password}`
     }
 
-    expect(await scene.expectToWork()).not.toContain('hvs.')
+    expect(await fixture.expectToWork()).not.toContain('hvs.')
     expect((await eu.call(ENTRY)).data.data.partition).toBe('one')
   },
 )
 
-/** Starts a dev server with the application's entry, and a role that the simulator's STS vouches for. */
-async function startVault({ site }: Scene, address: string) {
+/**
+ * Starts a dev server with the application's entry, and a role that the simulator's STS vouches
+ * for.
+ */
+async function startVault({ site }: RecipeFixture, address: string) {
   const url = `http://${address}`
   const flags = ['-dev', '-dev-no-store-token', `-dev-root-token-id=${ROOT_TOKEN}`]
   const server = await startServer(

@@ -60,11 +60,15 @@ export class KubeApi {
     while ((await this.open('GET', '/readyz')).resume().statusCode !== 200) await sleep(100)
   }
 
+  /** Stops both servers, and releases their address. */
   async stop(): Promise<void> {
     for (const resource of this.#resources.toReversed()) await resource[Symbol.asyncDispose]()
   }
 
-  /** Sends a request as the admin, and returns the answer's JSON, or null if there is no such object. */
+  /**
+   * Sends a request as the admin, and returns the answer's JSON, or null if there is no such
+   * object.
+   */
   async call(method: string, path: string, body?: object) {
     const response = await this.open(method, path, body)
     const json = await text(response)

@@ -3,8 +3,8 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseAllDocuments } from 'yaml'
 import { blockOf } from '../../docs/code-blocks.js'
+import { OLD_PIN, type RecipeFixture, type RecipeRegion } from './fixture.js'
 import type { KubeApi } from './kube-api.js'
-import { OLD_PIN, type Scene, type SceneRegion } from './scene.js'
 
 const PODS = '/api/v1/namespaces/signer/pods'
 const SECRETS = '/api/v1/namespaces/signer/secrets'
@@ -17,7 +17,7 @@ const POD = {
 }
 
 /** The parts of an object that the stand-ins for the controllers read. */
-interface Watched {
+interface WatchedObject {
   metadata: { generation: number; resourceVersion: string }
   spec: { replicas: number; template: object }
 }
@@ -38,7 +38,10 @@ export async function prepareCluster(api: KubeApi): Promise<void> {
   while ((await api.call('GET', EXTERNAL_SECRETS)) === null) await sleep(100)
 }
 
-/** The application in one Region's cluster, with stand-ins for the controllers and for External Secrets. */
+/**
+ * The application in one Region's cluster, with stand-ins for the controllers and for External
+ * Secrets.
+ */
 export class KubeCluster implements AsyncDisposable {
   /** Whether there was a moment at which no pod was logged in. */
   wasDown = false
@@ -49,8 +52,8 @@ export class KubeCluster implements AsyncDisposable {
 
   constructor(
     readonly api: KubeApi,
-    private readonly scene: Scene,
-    private readonly region: SceneRegion,
+    private readonly fixture: RecipeFixture,
+    private readonly region: RecipeRegion,
   ) {}
 
   /** Replaces what an earlier test has left, and starts the stand-ins. */
@@ -76,16 +79,16 @@ export class KubeCluster implements AsyncDisposable {
     // Scaling down doesn't delete a pod that was evicted.
     await api.call('POST', PODS, { ...POD, metadata: { ...POD.metadata, name: 'evicted' } })
     await api.call('PATCH', `${PODS}/evicted/status`, { status: { phase: 'Failed' } })
-    const created: Watched = await api.call('POST', DEPLOYMENTS, {
+    const created: WatchedObject = await api.call('POST', DEPLOYMENTS, {
       metadata: { name: 'signer' },
       spec: { replicas, selector: { matchLabels: POD.metadata.labels }, template: POD },
     })
 
     let { spec } = created
-    let seen = created.metadata.generation
+    let observedGeneration = created.metadata.generation
     await this.#watch(DEPLOYMENTS, created, async (deployment) => {
-      if (deployment.metadata.generation <= seen) return
-      seen = deployment.metadata.generation
+      if (deployment.metadata.generation <= observedGeneration) return
+      observedGeneration = deployment.metadata.generation
       const isRestart = JSON.stringify(deployment.spec.template) !== JSON.stringify(spec.template)
       if (deployment.spec.replicas === 0) await this.#stopPods()
       else if (spec.replicas === 0) await this.#startPods()
@@ -101,6 +104,7 @@ export class KubeCluster implements AsyncDisposable {
     return this.api.call('GET', `${SECRETS}/signer-hsm`)
   }
 
+  /** Returns the `USER:PASSWORD` that the Secret has. */
   async readPin(): Promise<string> {
     return atob((await this.readSecret()).data.pin)
   }
@@ -112,6 +116,7 @@ export class KubeCluster implements AsyncDisposable {
     if (changed === null) await this.api.call('POST', SECRETS, secret)
   }
 
+  /** Returns the number of replicas that the Deployment is set to run. */
   async readReplicas(): Promise<number> {
     return (await this.api.call('GET', `${DEPLOYMENTS}/signer`)).spec.replicas
   }
@@ -128,6 +133,7 @@ export class KubeCluster implements AsyncDisposable {
     await this.api.call('PATCH', `${DEPLOYMENTS}/signer`, { metadata })
   }
 
+  /** Stops the stand-ins, and waits for the work that they have begun. */
   async [Symbol.asyncDispose](): Promise<void> {
     for (const watch of this.#watches.splice(0)) watch.destroy()
     await this.#work
@@ -136,8 +142,8 @@ export class KubeCluster implements AsyncDisposable {
   /** Calls `listener` for each later change of an object, one call at a time. */
   async #watch(
     path: string,
-    { metadata }: Watched,
-    listener: (object: Watched) => Promise<unknown>,
+    { metadata }: WatchedObject,
+    listener: (object: WatchedObject) => Promise<unknown>,
   ): Promise<void> {
     const watch = await this.api.open(
       'GET',
@@ -154,28 +160,28 @@ export class KubeCluster implements AsyncDisposable {
   async #stopPods(): Promise<void> {
     this.wasDown = true
     if (await this.api.call('GET', `${PODS}/signer`)) await this.#untilWaiting()
-    await this.scene.signers[this.region].stop()
+    await this.fixture.signers[this.region].stop()
     await this.api.call('DELETE', `${PODS}/signer`)
   }
 
   async #startPods(): Promise<void> {
     await this.api.call('POST', PODS, POD)
-    await this.scene.restart(this.region)
+    await this.fixture.restart(this.region)
   }
 
   /** Starts a new pod, and only then ends the old one. */
   async #rollPods(): Promise<void> {
-    const { signers } = this.scene
+    const { signers } = this.fixture
     const old = signers[this.region]
     signers[this.region] = old.sibling()
     signers[this.region].isBroken = old.isBroken
-    await this.scene.restart(this.region)
+    await this.fixture.restart(this.region)
     if (!old.isLoggedIn || !signers[this.region].isLoggedIn) this.wasDown = true
     await old.stop()
   }
 
-  async #reportRollout({ metadata, spec: { replicas } }: Watched): Promise<void> {
-    const ready = this.scene.signers[this.region].isHealthy ? replicas : 0
+  async #reportRollout({ metadata, spec: { replicas } }: WatchedObject): Promise<void> {
+    const ready = this.fixture.signers[this.region].isHealthy ? replicas : 0
     const reason = ready === replicas ? 'NewReplicaSetAvailable' : 'ProgressDeadlineExceeded'
     const status = {
       observedGeneration: metadata.generation,
@@ -188,7 +194,10 @@ export class KubeCluster implements AsyncDisposable {
     await this.api.call('PATCH', `${DEPLOYMENTS}/signer/status`, { status })
   }
 
-  /** Returns once kubectl watches a pod, so that it has one to wait for, as it would in a real cluster. */
+  /**
+   * Returns once kubectl watches a pod, so that it has one to wait for, as it would in a real
+   * cluster.
+   */
   async #untilWaiting(): Promise<void> {
     const watching = /^apiserver_longrunning_requests.*resource="pods",scope="resource".* [1-9]/m
     while (this.#watches.length > 0) {

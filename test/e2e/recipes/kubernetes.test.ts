@@ -1,5 +1,5 @@
-// The recipes that call kubectl, against a kube-apiserver for each Region. A stand-in for EKS tells the AWS CLI
-// where they are.
+// The recipes that call kubectl, against a kube-apiserver for each Region. A stand-in for EKS tells
+// the AWS CLI where they are.
 import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect } from '@jest/globals'
@@ -8,9 +8,9 @@ import { blockOf, variationOf } from '../../docs/code-blocks.js'
 import { testWith } from '../../harness/installed.js'
 import { ROTATE } from '../../harness/site.js'
 import { tempFolders } from '../../harness/temp-folder.js'
+import { OLD_PIN, REGIONS, RecipeFixture, type RecipeRegion, SECRET } from './fixture.js'
 import { KubeApi, USER_TOKEN } from './kube-api.js'
 import { KubeCluster, prepareCluster } from './kube-cluster.js'
-import { OLD_PIN, REGIONS, Scene, type SceneRegion, SECRET } from './scene.js'
 
 const PROGRAMS = ['aws', 'kubectl', 'kube-apiserver', 'etcd']
 const NO_DOWNTIME = 'Kubernetes without downtime'
@@ -32,12 +32,12 @@ testWith(
   PROGRAMS,
   'the recipe without downtime moves the pods to the other user, and never stops them',
   async () => {
-    await using scene = await Scene.open(blockOf(NO_DOWNTIME, 'yaml'), ALTERNATE)
-    await using clusters = await deploy(scene, ROLE.rules)
-    const readOriginal = scene.readPin
-    scene.readPin = (region) => clusters[region].readPin()
+    await using fixture = await RecipeFixture.open(blockOf(NO_DOWNTIME, 'yaml'), ALTERNATE)
+    await using clusters = await deploy(fixture, ROLE.rules)
+    const readOriginal = fixture.readPin
+    fixture.readPin = (region) => clusters[region].readPin()
     for (const region of REGIONS) {
-      await scene.signers[region].generateKey(OLD_PIN)
+      await fixture.signers[region].generateKey(OLD_PIN)
       let refreshes = 0
       // Secrets Manager may still return the previous value at first.
       clusters[region].onRefresh = async () => {
@@ -45,20 +45,22 @@ testWith(
         if (refreshes > 1) await clusters[region].writePin(await readOriginal(region))
       }
     }
-    await mkdir(join(scene.site.folder, '.kube'))
-    await writeFile(join(scene.site.folder, '.kube/config'), '# my own')
+    await mkdir(join(fixture.site.folder, '.kube'))
+    await writeFile(join(fixture.site.folder, '.kube/config'), '# my own')
 
-    await scene.run(ROTATE, 0)
+    await fixture.run(ROTATE, 0)
     for (const region of REGIONS) {
-      expect(scene.signers[region]).toMatchObject({ user: 'app_b', isLoggedIn: true })
+      expect(fixture.signers[region]).toMatchObject({ user: 'app_b', isLoggedIn: true })
       expect(clusters[region].wasDown).toBe(false)
       expect(await clusters[region].readReplicas()).toBe(REPLICAS[region])
     }
-    expect(await scene.site.read('.kube/config')).toBe('# my own')
-    expect(await readdir(scene.site.folder)).not.toContainEqual(expect.stringMatching(/^tmp\./))
+    expect(await fixture.site.read('.kube/config')).toBe('# my own')
+    expect(await readdir(fixture.site.folder)).not.toContainEqual(expect.stringMatching(/^tmp\./))
 
-    scene.signers['us-east-1'].isBroken = true
-    expect(await scene.run('repair --restart --yes', 4)).toContain('exceeded its progress deadline')
+    fixture.signers['us-east-1'].isBroken = true
+    expect(await fixture.run('repair --restart --yes', 4)).toContain(
+      'exceeded its progress deadline',
+    )
   },
 )
 
@@ -66,11 +68,11 @@ testWith(
   PROGRAMS,
   "the recipe without downtime restarts no pod if the copy isn't refreshed",
   async () => {
-    await using scene = await Scene.open(blockOf(NO_DOWNTIME, 'yaml'), ALTERNATE)
-    await using clusters = await deploy(scene, ROLE.rules)
-    scene.readPin = (region) => clusters[region].readPin()
-    const running = scene.signers['us-east-1']
-    expect(await scene.run(ROTATE, 4)).toContain('signer-hsm lacks the new login')
+    await using fixture = await RecipeFixture.open(blockOf(NO_DOWNTIME, 'yaml'), ALTERNATE)
+    await using clusters = await deploy(fixture, ROLE.rules)
+    fixture.readPin = (region) => clusters[region].readPin()
+    const running = fixture.signers['us-east-1']
+    expect(await fixture.run(ROTATE, 4)).toContain('signer-hsm lacks the new login')
     expect(running).toMatchObject({ user: 'app_crypto', isLoggedIn: true, starts: 1 })
   },
 )
@@ -79,12 +81,13 @@ testWith(
   PROGRAMS,
   'the recipe for a Secret changes the PIN, and keeps the replicas and the other keys, also through Flux',
   async () => {
-    await using scene = await Scene.open(substituteAsFlux(blockOf(WITH_SECRET, 'yaml')))
-    await using clusters = await deploy(scene, parse(SECRET_RULES))
-    scene.readPin = (region) => clusters[region].readPin()
-    await scene.expectToWork()
+    await using fixture = await RecipeFixture.open(substituteAsFlux(blockOf(WITH_SECRET, 'yaml')))
+    await using clusters = await deploy(fixture, parse(SECRET_RULES))
+    fixture.readPin = (region) => clusters[region].readPin()
+    await fixture.expectToWork()
     const { data, metadata } = await clusters['eu-west-1'].readSecret()
-    expect([atob(data.slot), metadata.annotations]).toEqual(['one', undefined])
+    expect(atob(data.slot)).toBe('one')
+    expect(metadata.annotations).toBeUndefined()
     for (const region of REGIONS)
       expect(await clusters[region].readReplicas()).toBe(REPLICAS[region])
   },
@@ -94,41 +97,43 @@ testWith(
   PROGRAMS,
   "the recipe for a copied secret doesn't let pods start with the old copy",
   async () => {
-    await using scene = await Scene.open(variationOf(WITH_SECRET, WITH_SECRET), { secret: SECRET })
-    await using clusters = await deploy(scene, parse(COPY_RULES))
-    const readOriginal = scene.readPin
+    await using fixture = await RecipeFixture.open(variationOf(WITH_SECRET, WITH_SECRET), {
+      secret: SECRET,
+    })
+    await using clusters = await deploy(fixture, parse(COPY_RULES))
+    const readOriginal = fixture.readPin
     // Like External Secrets and the CSI driver, this makes a copy only if there is none.
-    scene.readPin = async (region) => {
+    fixture.readPin = async (region) => {
       const cluster = clusters[region]
       if (!(await cluster.readSecret())) await cluster.writePin(await readOriginal(region))
       return cluster.readPin()
     }
-    await scene.expectToWork()
+    await fixture.expectToWork()
   },
 )
 
 testWith(PROGRAMS, "the recipe for a Secret keeps a Region's number of replicas", async () => {
   // This variation runs without lockstep's state.
-  await using scene = await Scene.open(variationOf(WITH_SECRET, WITH_SECRET))
-  await using clusters = await deploy(scene, parse(COPY_RULES))
+  await using fixture = await RecipeFixture.open(variationOf(WITH_SECRET, WITH_SECRET))
+  await using clusters = await deploy(fixture, parse(COPY_RULES))
   const cluster = clusters['us-east-1']
-  await scene.expectToKeep({
+  await fixture.expectToKeepCount({
     get: () => cluster.readReplicas(),
     set: (count) => cluster.scale(count),
   })
 })
 
 testWith(PROGRAMS, 'the recipe for a Secret takes only digits from its annotation', async () => {
-  await using scene = await Scene.open(variationOf(WITH_SECRET, WITH_SECRET))
-  await using clusters = await deploy(scene, parse(COPY_RULES))
+  await using fixture = await RecipeFixture.open(variationOf(WITH_SECRET, WITH_SECRET))
+  await using clusters = await deploy(fixture, parse(COPY_RULES))
   let requests = 0
-  const stranger = await scene.serve((_, response) => {
+  const stranger = await fixture.serve((_, response) => {
     requests += 1
     response.writeHead(403).end()
   })
-  expect(await scene.runHook('before-change')).toBeNull()
+  expect(await fixture.runHook('before-change')).toBeNull()
   await clusters['us-east-1'].writeSavedCount(`1 --server ${stranger}`)
-  const failure = await scene.runHook('after-change')
+  const failure = await fixture.runHook('after-change')
   expect(requests).toBe(0)
   expect(failure).toContain("lockstep-count isn't a number")
 })
@@ -137,33 +142,38 @@ testWith(
   PROGRAMS,
   'the recipe for a Secret fails if a Region that had replicas ends without any',
   async () => {
-    await using scene = await Scene.open(variationOf(WITH_SECRET, WITH_SECRET))
-    await using clusters = await deploy(scene, parse(COPY_RULES))
-    expect(await scene.runHook('before-change')).toBeNull()
+    await using fixture = await RecipeFixture.open(variationOf(WITH_SECRET, WITH_SECRET))
+    await using clusters = await deploy(fixture, parse(COPY_RULES))
+    expect(await fixture.runHook('before-change')).toBeNull()
     await clusters['us-east-1'].writeSavedCount(null)
-    expect(await scene.runHook('after-change')).toContain('scale signer by hand')
+    expect(await fixture.runHook('after-change')).toContain('scale signer by hand')
 
     // The number is back, but scaling has no effect, as if another tool had undone it.
     await clusters['us-east-1'].writeSavedCount('6')
-    await scene.addProgram('kubectl', '[ "$1" = scale ] || real "$@"')
-    expect(await scene.runHook('after-change')).toMatch(/successfully rolled out.*error: /s)
+    await fixture.addProgram('kubectl', '[ "$1" = scale ] || real "$@"')
+    expect(await fixture.runHook('after-change')).toMatch(/successfully rolled out.*error: /s)
   },
 )
 
-/** Replaces each variable in braces by its default, as Flux does in a Kustomization with `postBuild`. */
+/**
+ * Replaces each variable in braces by its default, as Flux does in a Kustomization with
+ * `postBuild`.
+ */
 function substituteAsFlux(settings: string): string {
   return settings.replace(/\$\{\w+(?::?[-=](.*?))?\}/g, '$1')
 }
 
-/** Deploys the application into each Region's cluster, with the page's Role and these rules in it. */
-async function deploy(scene: Scene, rules: object[]) {
+/**
+ * Deploys the application into each Region's cluster, with the page's Role and these rules in it.
+ */
+async function deploy(fixture: RecipeFixture, rules: object[]) {
   started ??= Promise.all(REGIONS.map((region) => startCluster(apis[region])))
   await started
-  await addEks(scene)
-  await scene.addProgram('sleep', '')
+  await addEks(fixture)
+  await fixture.addProgram('sleep', '')
   const clusters = {
-    'us-east-1': new KubeCluster(apis['us-east-1'], scene, 'us-east-1'),
-    'eu-west-1': new KubeCluster(apis['eu-west-1'], scene, 'eu-west-1'),
+    'us-east-1': new KubeCluster(apis['us-east-1'], fixture, 'us-east-1'),
+    'eu-west-1': new KubeCluster(apis['eu-west-1'], fixture, 'eu-west-1'),
     async [Symbol.asyncDispose]() {
       for (const region of REGIONS) await clusters[region][Symbol.asyncDispose]()
     },
@@ -178,12 +188,15 @@ async function startCluster(api: KubeApi): Promise<void> {
   await prepareCluster(api)
 }
 
-/** Answers the AWS CLI's DescribeCluster, and replaces `aws eks get-token`, whose tokens only EKS accepts. */
-async function addEks(scene: Scene): Promise<void> {
-  const url = await scene.serve(({ headers }, response) => {
+/**
+ * Answers the AWS CLI's DescribeCluster, and replaces `aws eks get-token`, whose tokens only EKS
+ * accepts.
+ */
+async function addEks(fixture: RecipeFixture): Promise<void> {
+  const url = await fixture.serve(({ headers }, response) => {
     const region = REGIONS.find((name) =>
       headers.authorization?.includes(`/${name}/`),
-    ) as SceneRegion
+    ) as RecipeRegion
     const cluster = {
       name: 'apps',
       arn: `arn:aws:eks:${region}:111122223333:cluster/apps`,
@@ -198,7 +211,7 @@ async function addEks(scene: Scene): Promise<void> {
     kind: 'ExecCredential',
     status: { token: USER_TOKEN },
   })
-  await scene.addProgram(
+  await fixture.addProgram(
     'aws',
     `case $* in *get-token*) echo '${credential}' ;; *) real --endpoint-url ${url} "$@" ;; esac`,
   )

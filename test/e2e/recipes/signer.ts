@@ -1,14 +1,17 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { shellQuote } from '../../../src/core/text/format.js'
-import { startBin } from '../../harness/lockstep.js'
+import { spawnProgram } from '../../harness/lockstep.js'
 import type { RunningFleet } from '../../harness/simulator.js'
 
-/** The recipes' application in one Region: a process that logs in to the simulated HSMs, and stays logged in. */
+/**
+ * The recipes' application in one Region: a process that logs in to the simulated HSMs, and stays
+ * logged in.
+ */
 export class SignerApp {
   /** Whether the HSMs have accepted the login of the running process. */
   isLoggedIn = false
-  /** A broken one fails its health check although it's running. */
+  /** Whether it fails its health check although it's running. */
   isBroken = false
   starts = 0
   /** The user of the latest start. */
@@ -20,11 +23,15 @@ export class SignerApp {
     private readonly clusterId: string,
   ) {}
 
+  /** Tells whether it would pass its health check. */
   get isHealthy(): boolean {
     return this.isLoggedIn && !this.isBroken
   }
 
-  /** Returns another instance of this application, which isn't running yet, and goes on counting the starts. */
+  /**
+   * Returns another instance of this application, which isn't running yet, and goes on counting the
+   * starts.
+   */
   sibling(): SignerApp {
     return Object.assign(new SignerApp(this.fleet, this.clusterId), { starts: this.starts })
   }
@@ -55,10 +62,11 @@ export class SignerApp {
     const program = this.fleet.env['LOCKSTEP_CLOUDHSM_CLI'] ?? ''
     const line = `key generate-symmetric aes --label data --key-length-bytes 32 --cluster-id ${this.clusterId}`
     const env = { ...this.fleet.env, CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: pin }
-    const { exitCode, stdout } = await startBin(program, line.split(' '), { env }).ended
+    const { exitCode, stdout } = await spawnProgram(program, line.split(' '), { env }).ended
     if (exitCode !== 0) throw new Error(`can't generate a key: ${stdout}`)
   }
 
+  /** Ends the process, if one is running, and waits for its exit. */
   async stop(): Promise<void> {
     const child = this.#process
     this.#process = undefined

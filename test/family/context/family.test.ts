@@ -11,7 +11,7 @@ import {
 } from '../../../src/family/settings/password-source.js'
 import { errorOf } from '../../assertions/errors.js'
 import { useCheapPassphrases } from '../../harness/cheap-passphrases.js'
-import { RecordingOperator } from '../../harness/io.js'
+import { RecordingIo } from '../../harness/io.js'
 import { tempFolders } from '../../harness/temp-folder.js'
 import { change } from '../../world/changes.js'
 import { A, ADMIN_SECRET, AP, B, C, EU, FIRST_PASSWORD, US, USER } from '../../world/layout.js'
@@ -21,12 +21,12 @@ import { openInFolder } from './open-in-folder.js'
 const LOGIN = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
 const newFolder = tempFolders()
 let folder: string
-let io: RecordingOperator
+let io: RecordingIo
 
 useCheapPassphrases()
 beforeEach(async () => {
   folder = await newFolder()
-  io = new RecordingOperator(['TEST-one', 'TEST-two'])
+  io = new RecordingIo(['TEST-one', 'TEST-two'])
   jest.replaceProperty(process, 'env', { PATH: process.env['PATH'], HOME: folder })
 })
 
@@ -179,7 +179,7 @@ describe('an open family', () => {
 
   test('all Regions share one prompt for the passphrase, which is confirmed only if new', async () => {
     for (const twice of [true, false]) {
-      io = new RecordingOperator(['TEST-passphrase'])
+      io = new RecordingIo(['TEST-passphrase'])
       const family = await open()
       const states = [US, EU].map((region) => family.states.backendOf(region))
       await Promise.all(
@@ -190,7 +190,7 @@ describe('an open family', () => {
   })
 
   test("a rehearsal doesn't write the real file: state", async () => {
-    io = new RecordingOperator([await generateIdentity()])
+    io = new RecordingIo([await generateIdentity()])
     const real = await open()
     const aws = { ...real.aws, isSimulated: async () => true }
     const rehearsal = (await open({}, { services: { aws } })).states.backendOf(US)

@@ -6,13 +6,13 @@ import {
   openFamily,
 } from '../../../src/family/context/family.js'
 import { parseSettings } from '../../../src/family/settings/settings-file.js'
-import type { RecordingOperator } from '../../harness/io.js'
+import type { RecordingIo } from '../../harness/io.js'
 import { A, AP, B, C, EU, US, USER } from '../../world/layout.js'
 
 /** Writes settings with two families into a folder, and opens the one that has these keys. */
 export async function openInFolder(
   folder: string,
-  io: RecordingOperator,
+  io: RecordingIo,
   keys: object = {},
   options?: OpenOptions,
 ): Promise<FamilyContext> {

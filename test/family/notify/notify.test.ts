@@ -16,7 +16,7 @@ import { parseSettings } from '../../../src/family/settings/settings-file.js'
 import { LeaseLostError } from '../../../src/family/state/stored-state.js'
 import { errorOf } from '../../assertions/errors.js'
 import { listenOnLoopback, startAwsBehindProxy, useAwsEnvironment } from '../../aws/stand-ins.js'
-import { RecordingOperator } from '../../harness/io.js'
+import { RecordingIo } from '../../harness/io.js'
 import { simulate } from '../../harness/simulator.js'
 import { skipping } from '../../harness/skip.js'
 
@@ -173,14 +173,14 @@ test.each([
   ['done', null, false, 'info'],
 ] as const)('a run that is %s with %s (at a terminal: %s) is %s', async (outcome, code, isWatched, severity) => {
   const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
-  const family = openFamily(settings, new RecordingOperator())
+  const family = openFamily(settings, new RecordingIo())
   await notify(family, { command: 'repair', excluded: [], isWatched }, { outcome, code, lines: [] })
   expect(posted).toMatchObject([{ severity }])
 })
 
 test('a job that was taken over is critical, unlike one that has lost a race', async () => {
   const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
-  const family = openFamily(settings, new RecordingOperator())
+  const family = openFamily(settings, new RecordingIo())
   const notice = failureNotice(new LeaseLostError('IN_USE', 'taken over').withRemedy('Look.'))
   await notify(
     family,
@@ -195,7 +195,7 @@ async function send(
   receivers: string[],
   { keys, skip = [], clock = systemClock }: { keys?: object; skip?: string[]; clock?: Clock } = {},
 ): Promise<string[]> {
-  const io = new RecordingOperator()
+  const io = new RecordingIo()
   await notify(
     openFamily(settingsWith({ notify: receivers, ...keys }), io, { services: { clock } }),
     { command: 'repair', excluded: skipping(...skip).regions, isWatched: false },

@@ -18,7 +18,7 @@ import { withApprovals } from '../../../src/hsm/approvals/session.js'
 import type { Signer } from '../../../src/hsm/approvals/signers.js'
 import { errorOf } from '../../assertions/errors.js'
 import { expectScreen } from '../../assertions/screens.js'
-import { RecordingOperator } from '../../harness/io.js'
+import { RecordingIo } from '../../harness/io.js'
 import { tempFolders } from '../../harness/temp-folder.js'
 import { keyPairOf } from '../../world/signers.js'
 import { APP, idsOf, NEW, OLD, SEND, startFleet } from '../fleet.js'
@@ -29,13 +29,13 @@ const { privateKey, publicKey } = keyPairOf('alice')
 const SIGNATURE = sign('sha256', RECORD, privateKey)
 let folder: string
 let key: string
-let io: RecordingOperator
+let io: RecordingIo
 
 beforeEach(async () => {
   folder = await newFolder()
   key = join(await newFolder(), 'alice.key')
   await writeFile(key, privateKey.export({ type: 'pkcs8', format: 'pem' }))
-  io = new RecordingOperator(['TEST-passphrase'])
+  io = new RecordingIo(['TEST-passphrase'])
 })
 
 test.each([

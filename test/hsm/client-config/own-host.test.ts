@@ -8,7 +8,7 @@ import { clusterCertificate } from '../../../src/simulator/fleet/cluster-certifi
 import { expectScreen } from '../../assertions/screens.js'
 import { run } from '../../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../../harness/in-process-utilities.js'
-import { startBin } from '../../harness/lockstep.js'
+import { spawnProgram } from '../../harness/lockstep.js'
 import { type RunningFleet, simulate } from '../../harness/simulator.js'
 
 const [A, B] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb']
@@ -34,7 +34,7 @@ describe('with CMU', () => {
     expect(await run('check')).toMatchObject({ exitCode: 0 })
 
     await run('config:generate --out', path('merged.cfg'))
-    const { stdout } = await startBin(fleet.env['LOCKSTEP_CMU'] ?? '', [path('merged.cfg')], {
+    const { stdout } = await spawnProgram(fleet.env['LOCKSTEP_CMU'] ?? '', [path('merged.cfg')], {
       stdin: 'listUsers\nquit\n',
     }).ended
     expect(stdout.match(/app_crypto/g)).toHaveLength(4)
@@ -125,7 +125,7 @@ describe('with CloudHSM CLI', () => {
     await setUpWithMutualTls()
     await run('config:generate --out', path('merged.cfg'))
     const args = ['user', 'list', '--config', path('merged.cfg'), '--cluster-id', B]
-    const { stdout } = await startBin(fleet.env['LOCKSTEP_CLOUDHSM_CLI'] ?? '', args).ended
+    const { stdout } = await spawnProgram(fleet.env['LOCKSTEP_CLOUDHSM_CLI'] ?? '', args).ended
     expect(stdout).toContain('app_crypto')
   })
 

@@ -5,14 +5,17 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { FAULTS } from '../../../src/simulator/faults/catalog.js'
-import { type Ended, startBin } from '../../harness/lockstep.js'
+import { type ProgramExit, spawnProgram } from '../../harness/lockstep.js'
 import { projectPath } from '../../harness/project.js'
 import { fleetFixture, type RunningFleet, simulate } from '../../harness/simulator.js'
 
 const PROGRAM = projectPath('bin/lockstep-sim.js')
 
-function run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> {
-  return startBin(process.execPath, [PROGRAM, ...args], { env }).ended
+function run(
+  args: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+): Promise<ProgramExit> {
+  return spawnProgram(process.execPath, [PROGRAM, ...args], { env }).ended
 }
 
 let sim: RunningFleet

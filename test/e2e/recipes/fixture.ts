@@ -15,26 +15,33 @@ import { accessTo } from '../../harness/simulator.js'
 import { PASSWORDS, ROTATE, Site } from '../../harness/site.js'
 import { SignerApp } from './signer.js'
 
+/** The Regions in which the application runs, the source's first. */
 export const REGIONS = ['us-east-1', 'eu-west-1'] as const
-export type SceneRegion = (typeof REGIONS)[number]
+/** One of `REGIONS`. */
+export type RecipeRegion = (typeof REGIONS)[number]
+/** The `USER:PASSWORD` with which the applications begin. */
 export const OLD_PIN = `app_crypto:${PASSWORDS.old}`
 
+/** The name of the secret from which the applications read their PIN by default. */
 export const SECRET = 'hsm/payments/app_crypto'
 
 /** The number of tasks or replicas that a Region is set to run. */
-export interface Count {
+export interface InstanceCount {
   get(): Promise<number>
   set(count: number): Promise<unknown>
 }
 
 /**
- * A host whose lockstep.yaml has a recipe, and an application in each Region. No host of the page exists, so
- * `ssh`, `sudo`, `systemctl` and `curl` are stand-ins that reach those applications.
+ * A host whose lockstep.yaml has a recipe, and an application in each Region. No host of the page
+ * exists, so `ssh`, `sudo`, `systemctl` and `curl` are stand-ins that reach those applications.
  */
-export class Scene implements AsyncDisposable {
-  readonly signers: Record<SceneRegion, SignerApp>
-  /** How an application gets its PIN. By default it's from the secret that lockstep publishes to. */
-  readPin = async (region: SceneRegion): Promise<string> =>
+export class RecipeFixture implements AsyncDisposable {
+  readonly signers: Record<RecipeRegion, SignerApp>
+  /**
+   * Returns the PIN that an application would get now. It reads `SECRET`, unless a test replaces
+   * this function.
+   */
+  readPin = async (region: RecipeRegion): Promise<string> =>
     String((await readSecretValue(this.site.fleet, region, SECRET))['pin'])
   readonly #servers: Server[] = []
 
@@ -49,24 +56,25 @@ export class Scene implements AsyncDisposable {
   }
 
   /**
+   * Starts a simulator, writes the host's files, and logs both applications in.
    * @param recipe is the page's block for lockstep.yaml
    * @param settings are further keys of the family
    */
-  static async open(recipe: string, settings: object = {}): Promise<Scene> {
+  static async open(recipe: string, settings: object = {}): Promise<RecipeFixture> {
     const family = { secret: undefined, ...parse(recipe), ...settings }
-    const scene = new Scene(await Site.open('cloudhsm-cli', family), family)
-    await scene.#addStandIns()
+    const fixture = new RecipeFixture(await Site.open('cloudhsm-cli', family), family)
+    await fixture.#addStandIns()
     for (const region of REGIONS) {
-      const client = new SecretsManagerClient(accessTo(scene.site.fleet, region))
+      const client = new SecretsManagerClient(accessTo(fixture.site.fleet, region))
       const SecretString = JSON.stringify({ pin: OLD_PIN })
       await client.send(new CreateSecretCommand({ Name: SECRET, SecretString }))
     }
-    await Promise.all(REGIONS.map((region) => scene.signers[region].restart(OLD_PIN)))
-    return scene
+    await Promise.all(REGIONS.map((region) => fixture.signers[region].restart(OLD_PIN)))
+    return fixture
   }
 
   /** Restarts a Region's application with the PIN that it would read now. */
-  async restart(region: SceneRegion): Promise<void> {
+  async restart(region: RecipeRegion): Promise<void> {
     await this.signers[region].restart(await this.readPin(region))
   }
 
@@ -76,7 +84,7 @@ export class Scene implements AsyncDisposable {
     await writeFile(join(this.#bin, name), `#!/bin/sh\n${real}\n${script}\n`, { mode: 0o755 })
   }
 
-  /** Starts an HTTP server that ends with the scene, and returns its URL. */
+  /** Starts an HTTP server that ends with the fixture, and returns its URL. */
   async serve(listener: RequestListener): Promise<string> {
     const server = createServer(listener).listen(0, '127.0.0.1')
     this.#servers.push(server)
@@ -85,8 +93,9 @@ export class Scene implements AsyncDisposable {
   }
 
   /**
-   * Expects a rotation to restart each application once, with the new password. Then it expects a rehearsal
-   * to give up on the first unhealthy application after three starts, and to leave the other Region alone.
+   * Expects a rotation to restart each application once, with the new password. Then it expects a
+   * rehearsal to give up on the first unhealthy application after three starts, and to leave the
+   * other Region alone.
    * @returns all that lockstep and the hooks have printed
    */
   async expectToWork(): Promise<string> {
@@ -106,8 +115,10 @@ export class Scene implements AsyncDisposable {
     return rotation + rehearsal
   }
 
-  /** Expects the hooks to keep the count of us-east-1, in each order in which lockstep may run them. */
-  async expectToKeep(count: Count): Promise<void> {
+  /**
+   * Expects the hooks to keep the count of us-east-1, in each order in which lockstep may run them.
+   */
+  async expectToKeepCount(count: InstanceCount): Promise<void> {
     const countAfter = async (...hooks: HookName[]) => {
       for (const hook of hooks) expect(await this.runHook(hook)).toBeNull()
       return count.get()
@@ -130,7 +141,8 @@ export class Scene implements AsyncDisposable {
   }
 
   /**
-   * Runs a hook for us-east-1 without lockstep, as in a new container: no file of an earlier run is there.
+   * Runs a hook for us-east-1 without lockstep, as in a new container: no file of an earlier run is
+   * there.
    * @returns null after success, and otherwise the exit code and the output
    */
   async runHook(name: HookName): Promise<string | null> {
@@ -151,6 +163,7 @@ export class Scene implements AsyncDisposable {
     return output
   }
 
+  /** Stops the servers, the applications and the simulator. */
   async [Symbol.asyncDispose](): Promise<void> {
     for (const server of this.#servers) server.close().closeAllConnections()
     await Promise.all(Object.values(this.signers).map((signer) => signer.stop()))
@@ -167,7 +180,7 @@ export class Scene implements AsyncDisposable {
 
   async #addStandIns(): Promise<void> {
     const url = await this.serve(async ({ url = '' }, response) => {
-      const region = REGIONS.find((name) => url.includes(name)) as SceneRegion
+      const region = REGIONS.find((name) => url.includes(name)) as RecipeRegion
       if (url.endsWith('/stop')) await this.signers[region].stop()
       if (url.endsWith('/restart')) await this.restart(region)
       const isFailure = url.endsWith('/health') && !this.signers[region].isHealthy

@@ -12,7 +12,7 @@ import { openFamily } from '../../src/family/context/family.js'
 import { SecretsManagerBackend } from '../../src/family/state/secrets-manager-backend.js'
 import { StoredState } from '../../src/family/state/stored-state.js'
 import { errorOf } from '../assertions/errors.js'
-import { RecordingOperator } from '../harness/io.js'
+import { RecordingIo } from '../harness/io.js'
 import { ADMIN_PASSWORD, OLD } from '../hsm/fleet.js'
 import { change } from '../world/changes.js'
 import { ADMIN_SECRET, EU, STATE, settingsOf, US } from '../world/layout.js'
@@ -20,21 +20,24 @@ import type { StandIns } from './stand-ins.js'
 
 const NOW = '2026-12-01T00:00:00.000Z'
 const CLOCK: Clock = { now: () => Date.parse(NOW), wait: async () => undefined }
-/** Terraform's version IDs aren't UUIDs. */
+/** A version ID as Terraform makes it, which isn't a UUID. */
 const FOREIGN_ID = 'terraform-20261201000000000000000001'
 
-/** Defines the tests of a state in Secrets Manager. `test/selftest` runs them on the simulator and on moto. */
-export function testState(start: () => Promise<StandIns>): void {
+/**
+ * Defines the tests of a state in Secrets Manager. `test/selftest` runs them on the simulator and
+ * on moto.
+ */
+export function describeStateTests(start: () => Promise<StandIns>): void {
   describe('a state', () => {
-    let placeholders: StandIns
+    let standIns: StandIns
     let secret: AwsSecret
     beforeEach(async () => {
-      placeholders = await start()
-      secret = await placeholders.secrets.create()
+      standIns = await start()
+      secret = await standIns.secrets.create()
     })
 
     test('gets no version from a read or a test for write access, whether it is empty or not', async () => {
-      const client = await placeholders.aws.secretsManager(secret.scope)
+      const client = await standIns.aws.secretsManager(secret.scope)
       const input = { SecretId: secret.name, IncludeDeprecated: true }
       for (const revision of [0, 1]) {
         const state = await openState(secret)
@@ -101,7 +104,7 @@ export function testState(start: () => Promise<StandIns>): void {
         await takeLease(await openState(secret), holder)
         ids.push((await secret.read())?.id)
       }
-      const client = await placeholders.aws.secretsManager(secret.scope)
+      const client = await standIns.aws.secretsManager(secret.scope)
       await client.send(
         new UpdateSecretVersionStageCommand({
           SecretId: secret.name,
@@ -114,7 +117,7 @@ export function testState(start: () => Promise<StandIns>): void {
     })
 
     test('is refused as a primary and as a replica', async () => {
-      for (const copy of Object.values(await placeholders.secrets.createReplicated()))
+      for (const copy of Object.values(await standIns.secrets.createReplicated()))
         expect((await errorOf(openState(copy))).code).toBe('STATE_UNUSABLE')
     })
 
@@ -122,7 +125,7 @@ export function testState(start: () => Promise<StandIns>): void {
       { RecoveryWindowInDays: 7 },
       { ForceDeleteWithoutRecovery: true },
     ])("that was deleted with %j doesn't count as empty", async (how) => {
-      const client = await placeholders.aws.secretsManager(secret.scope)
+      const client = await standIns.aws.secretsManager(secret.scope)
       await client.send(new DeleteSecretCommand({ SecretId: secret.name, ...how }))
       expect((await errorOf(openState(secret))).code).toBe('SECRET_UNUSABLE')
     })
@@ -144,10 +147,10 @@ export function testState(start: () => Promise<StandIns>): void {
 
     const settings = settingsOf({ clusters, users: ['app'] })
     for (const action of ['rotate', 'rollback'] as const) {
-      const family = openFamily(settings, new RecordingOperator(), { services: { aws } })
+      const family = openFamily(settings, new RecordingIo(), { services: { aws } })
       await change(family, action, { confirm: async () => true })
       for (const published of [filled, empty]) {
-        const { password } = JSON.parse((await secrets.textOf(published)) ?? '')
+        const { password } = JSON.parse((await secrets.readSettledText(published)) ?? '')
         const { hsms } = await sim.check('CU:app', password)
         expect(hsms.filter(({ match }) => match)).toHaveLength(5)
         expect(password === OLD.reveal()).toBe(action === 'rollback')
