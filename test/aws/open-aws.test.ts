@@ -33,7 +33,7 @@ let io: RecordingIo
 let aws: Aws
 
 beforeEach(() => {
-  open()
+  reopenAws()
   if (!nock.isActive()) nock.activate()
 })
 afterEach(() => {
@@ -42,18 +42,23 @@ afterEach(() => {
   nock.restore()
 })
 
-function open(...answers: string[]): void {
+/** Replaces `aws` with a new one, whose prompts get these answers. */
+function reopenAws(...answers: string[]): void {
   io = new RecordingIo(answers)
   aws = openAws(io)
 }
 
-async function keyAt(place: AwsScope): Promise<string> {
-  const client = await aws.secretsManager(place)
+/** Signs in, and returns the ID of the access key that a scope's requests are signed with. */
+async function accessKeyIdFor(scope: AwsScope): Promise<string> {
+  const client = await aws.secretsManager(scope)
   return (await client.config.credentials()).accessKeyId
 }
 
-/** The Region grants keys whose ID is its name. It returns the requests for keys so far. */
-function serveSts(region: string, expiration = '2999-01-01T00:00:00Z') {
+/**
+ * Mocks a Region's STS, which grants access keys whose ID is the Region's name.
+ * @returns a list to which each request for keys is added
+ */
+function mockSts(region: string, expiration = '2999-01-01T00:00:00Z') {
   const requests: Record<string, string | undefined>[] = []
   nock(`https://sts.${region}.amazonaws.com`)
     .persist()
@@ -76,7 +81,7 @@ function inMinutes(minutes: number): string {
   return new Date(Date.now() + minutes * 60_000).toISOString()
 }
 
-function failSts(region: string, status: number, code: string): void {
+function mockStsError(region: string, status: number, code: string): void {
   nock(`https://sts.${region}.amazonaws.com`)
     .persist()
     .post('/')
@@ -90,8 +95,8 @@ describe('signing in', () => {
   test('keys in the environment override AWS_PROFILE, but not a named profile', async () => {
     await home.configure(KEYS)
     process.env['AWS_PROFILE'] = 'keys'
-    expect(await keyAt(EU)).toBe('ENVIRONMENT')
-    expect(await keyAt({ ...EU, profile: 'keys' })).toBe('PROFILE')
+    expect(await accessKeyIdFor(EU)).toBe('ENVIRONMENT')
+    expect(await accessKeyIdFor({ ...EU, profile: 'keys' })).toBe('PROFILE')
   })
 
   test.each([
@@ -104,7 +109,7 @@ describe('signing in', () => {
       '[profile sso]\nsso_start_url = https://example.com\nsso_region = eu-west-1\nsso_account_id = 1\nsso_role_name = A',
       '[profile process]\ncredential_process = sh -c "echo TEST-SECRET-1 >&2 && false"',
     )
-    const error = await errorOf(keyAt({ ...EU, profile }))
+    const error = await errorOf(accessKeyIdFor({ ...EU, profile }))
     expect(error).toMatchObject({
       code: 'AWS_SIGN_IN_FAILED',
       message: expect.stringContaining(`"${profile}"`),
@@ -119,9 +124,11 @@ describe('signing in', () => {
       AWS_WEB_IDENTITY_TOKEN_FILE: home.path('token'),
       AWS_ROLE_ARN: ROLE,
     })
-    serveSts('eu-west-1')
-    expect(await keyAt({ ...EU, profile: 'default' })).toBe('eu-west-1')
-    expect((await errorOf(keyAt({ ...EU, profile: 'process' }))).code).toBe('AWS_SIGN_IN_FAILED')
+    mockSts('eu-west-1')
+    expect(await accessKeyIdFor({ ...EU, profile: 'default' })).toBe('eu-west-1')
+    expect((await errorOf(accessKeyIdFor({ ...EU, profile: 'process' }))).code).toBe(
+      'AWS_SIGN_IN_FAILED',
+    )
   })
 
   test('each role of a chain is assumed with the keys of the one before', async () => {
@@ -130,8 +137,8 @@ describe('signing in', () => {
       `[profile first]\nrole_arn = ${ROLE}1\nsource_profile = keys`,
       `[profile second]\nrole_arn = ${ROLE}2\nsource_profile = first`,
     )
-    const requests = serveSts('eu-west-1')
-    await keyAt({ ...EU, profile: 'second', roleArn: `${ROLE}3` })
+    const requests = mockSts('eu-west-1')
+    await accessKeyIdFor({ ...EU, profile: 'second', roleArn: `${ROLE}3` })
     expect(requests).toMatchObject([
       { RoleArn: `${ROLE}1`, signedBy: 'PROFILE' },
       { RoleArn: `${ROLE}2`, signedBy: 'eu-west-1' },
@@ -146,33 +153,33 @@ describe('signing in', () => {
   ])("a role with %s doesn't need STS in the profile's Region", async (source) => {
     await home.configure(KEYS, '[profile role]', `role_arn = ${ROLE}`, 'region = us-east-1', source)
     process.env['AWS_REGION'] = 'us-east-1'
-    serveSts('eu-west-1')
-    expect(await keyAt({ ...EU, profile: 'role' })).toBe('eu-west-1')
+    mockSts('eu-west-1')
+    expect(await accessKeyIdFor({ ...EU, profile: 'role' })).toBe('eu-west-1')
   })
 
   test.each([
     [503, 'Unavailable', 'AWS_UNREACHABLE'],
     [403, 'InvalidClientTokenId', 'AWS_SIGN_IN_FAILED'],
   ])('a Region whose STS answers %d fails, although another has assumed the role', async (status, code, result) => {
-    serveSts('eu-west-1')
-    failSts('eu-central-2', status, code)
-    expect(await keyAt({ ...EU, roleArn: ROLE })).toBe('eu-west-1')
-    expect((await errorOf(keyAt(at('eu-central-2', { roleArn: ROLE })))).code).toBe(result)
+    mockSts('eu-west-1')
+    mockStsError('eu-central-2', status, code)
+    expect(await accessKeyIdFor({ ...EU, roleArn: ROLE })).toBe('eu-west-1')
+    expect((await errorOf(accessKeyIdFor(at('eu-central-2', { roleArn: ROLE })))).code).toBe(result)
   })
 
   test("a profile's role is assumed through the next Region if the first doesn't answer", async () => {
     await home.configure(KEYS, `[profile role]\nrole_arn = ${ROLE}\nsource_profile = keys`)
-    failSts('us-east-1', 503, 'Unavailable')
-    serveSts('eu-west-1')
-    const keys = ['us-east-1', 'eu-west-1'].map((region) => keyAt(at(region, { profile: 'role' })))
-    expect(await Promise.all(keys.map((key) => key.catch((error) => error.code)))).toEqual([
-      'AWS_UNREACHABLE',
-      'eu-west-1',
-    ])
+    mockStsError('us-east-1', 503, 'Unavailable')
+    mockSts('eu-west-1')
+    const keys = ['us-east-1', 'eu-west-1'].map((region) =>
+      accessKeyIdFor(at(region, { profile: 'role' })),
+    )
+    const [us, eu] = await Promise.all(keys.map((key) => key.catch((error) => error.code)))
+    expect({ us, eu }).toEqual({ us: 'AWS_UNREACHABLE', eu: 'eu-west-1' })
   })
 
   test("a search for clones needs no STS outside the family's Regions", async () => {
-    const requests = serveSts('eu-west-1')
+    const requests = mockSts('eu-west-1')
     nock(/cloudhsmv2/)
       .persist()
       .post('/')
@@ -187,14 +194,14 @@ describe('signing in', () => {
     ['111122223333:role/AWSReservedSSO_Hsm', 1],
     ['444455556666:role/AWSReservedSSO_Hsm_0123', 1],
   ])("a role is assumed unless it's the caller's own: %s", async (role, count) => {
-    const requests = serveSts('eu-west-1')
-    await keyAt({ ...EU, roleArn: `arn:aws:iam::${role}` })
+    const requests = mockSts('eu-west-1')
+    await accessKeyIdFor({ ...EU, roleArn: `arn:aws:iam::${role}` })
     expect(requests).toHaveLength(count)
   })
 
   test("a role's session is named after the caller", async () => {
-    const requests = serveSts('eu-west-1')
-    await keyAt({ ...EU, roleArn: ROLE })
+    const requests = mockSts('eu-west-1')
+    await accessKeyIdFor({ ...EU, roleArn: ROLE })
     expect(requests).toMatchObject([{ RoleSessionName: 'lockstep-alex@example.com' }])
   })
 
@@ -204,7 +211,7 @@ describe('signing in', () => {
     [{}, /^The variable AWS_PROFILE .*--profile/m],
   ])('a failed sign-in as %j says where the profile was chosen', async (identity, origin) => {
     Object.assign(process.env, { AWS_ACCESS_KEY_ID: '', AWS_PROFILE: 'gone' })
-    expect((await errorOf(keyAt({ ...EU, ...identity }))).message).toMatch(origin)
+    expect((await errorOf(accessKeyIdFor({ ...EU, ...identity }))).message).toMatch(origin)
   })
 
   test("a family's role signs the calls for its clusters and its state", async () => {
@@ -216,8 +223,8 @@ describe('signing in', () => {
     }
     const file = parseSettings(JSON.stringify({ families: { main: keys } }), 'lockstep.yaml')
     const family = openFamily(file.family(), io)
-    serveSts('eu-west-1')
-    const calls = [/cloudhsmv2/, /secretsmanager/].map((host) =>
+    mockSts('eu-west-1')
+    const [clusterCall, stateCall] = [/cloudhsmv2/, /secretsmanager/].map((host) =>
       nock(host)
         .matchHeader('authorization', /Credential=eu-west-1/)
         .post('/')
@@ -227,11 +234,12 @@ describe('signing in', () => {
       family.listClusters(EU.region),
       family.states.backendOf(EU.region).read(),
     ])
-    expect(calls.map((call) => call.isDone())).toEqual([true, true])
+    expect(clusterCall?.isDone()).toBe(true)
+    expect(stateCall?.isDone()).toBe(true)
   })
 
   test('credentials are renewed before they expire', async () => {
-    const requests = serveSts('eu-west-1', inMinutes(0.5))
+    const requests = mockSts('eu-west-1', inMinutes(0.5))
     await aws.secretsManager({ ...EU, roleArn: ROLE })
     await aws.secretsManager({ ...EU, roleArn: ROLE })
     expect(requests).toHaveLength(2)
@@ -239,19 +247,21 @@ describe('signing in', () => {
 
   test('one MFA code serves all Regions', async () => {
     await home.configure(KEYS, MFA)
-    open('123456')
-    const requests = serveSts('eu-west-1')
+    reopenAws('123456')
+    const requests = mockSts('eu-west-1')
     await Promise.all(
-      ['eu-west-1', 'us-east-1'].map((region) => keyAt(at(region, { profile: 'mfa' }))),
+      ['eu-west-1', 'us-east-1'].map((region) => accessKeyIdFor(at(region, { profile: 'mfa' }))),
     )
     expect(requests).toMatchObject([{ TokenCode: '123456', SerialNumber: 'device' }])
   })
 
   test('a password at the MFA prompt is neither sent nor shown', async () => {
     await home.configure(KEYS, MFA)
-    open('TEST-SECRET-1')
-    const requests = serveSts('eu-west-1')
-    expect(inspect(await errorOf(keyAt({ ...EU, profile: 'mfa' })))).not.toContain('TEST-SECRET')
+    reopenAws('TEST-SECRET-1')
+    const requests = mockSts('eu-west-1')
+    expect(inspect(await errorOf(accessKeyIdFor({ ...EU, profile: 'mfa' })))).not.toContain(
+      'TEST-SECRET',
+    )
     expect(requests).toEqual([])
   })
 })
@@ -260,8 +270,8 @@ describe('the credentials of a hook', () => {
   /** Signs in as a lockstep would that gets these variables, and returns its key. */
   function keyInHook(variables: NodeJS.ProcessEnv, scope: AwsScope): Promise<string> {
     Object.assign(process.env, variables)
-    open()
-    return keyAt(scope)
+    reopenAws()
+    return accessKeyIdFor(scope)
   }
 
   test("a hook keeps the shell's credentials if lockstep uses those too", async () => {
@@ -272,7 +282,7 @@ describe('the credentials of a hook', () => {
     await writeFile(home.path('ca.pem'), rootCertificates[0] ?? '')
     await home.configure(KEYS, `ca_bundle = ${home.path('ca.pem')}`)
     process.env['AWS_PROFILE'] = 'keys'
-    serveSts('eu-west-1')
+    mockSts('eu-west-1')
     const variables = await aws.variablesForHook({ ...EU, roleArn: ROLE })
     expect({ ...process.env, ...variables }).toMatchObject({
       AWS_ACCESS_KEY_ID: 'eu-west-1',
@@ -287,8 +297,8 @@ describe('the credentials of a hook', () => {
   ])('a lockstep in the hook needs no second MFA code for the profile of %s', async (_, identity) => {
     await home.configure(KEYS, MFA)
     Object.assign(process.env, { AWS_ACCESS_KEY_ID: '', AWS_PROFILE: 'mfa' })
-    open('123456')
-    const requests = serveSts('eu-west-1', inMinutes(15))
+    reopenAws('123456')
+    const requests = mockSts('eu-west-1', inMinutes(15))
     const scope = { ...EU, ...identity }
     await aws.secretsManager(scope)
     await aws.renewCredentials(scope)
@@ -298,7 +308,7 @@ describe('the credentials of a hook', () => {
 
   test("a lockstep in the hook doesn't take them for those of another identity", async () => {
     await home.configure(KEYS)
-    serveSts('eu-west-1')
+    mockSts('eu-west-1')
     const variables = await aws.variablesForHook({ ...EU, roleArn: ROLE })
     expect(await keyInHook(variables, { ...EU, profile: 'keys' })).toBe('PROFILE')
   })
@@ -307,27 +317,27 @@ describe('the credentials of a hook', () => {
     [29, 2],
     [31, 1],
   ])('if they last %d minutes, a stage begins with sign-in number %d', async (minutes, signIns) => {
-    const requests = serveSts('eu-west-1', inMinutes(minutes))
+    const requests = mockSts('eu-west-1', inMinutes(minutes))
     await aws.renewCredentials({ ...EU, roleArn: ROLE })
     expect(requests).toHaveLength(signIns)
   })
 
   test("keys in the environment can't be renewed, but a role that they have assumed outlasts them", async () => {
     process.env['AWS_CREDENTIAL_EXPIRATION'] = new Date(Date.now() + 600_000).toISOString()
-    serveSts('eu-west-1', inMinutes(60))
+    mockSts('eu-west-1', inMinutes(60))
     expect(await aws.renewCredentials(EU)).toBeLessThanOrEqual(600_000)
     expect(await aws.renewCredentials({ ...EU, roleArn: ROLE })).toBe(Infinity)
   })
 
   test('a sign-in that STS throttles is worth repeating', async () => {
     process.env['AWS_MAX_ATTEMPTS'] = '1'
-    failSts('eu-west-1', 400, 'Throttling')
+    mockStsError('eu-west-1', 400, 'Throttling')
     expect(isTransient(await errorOf(aws.variablesForHook({ ...EU, roleArn: ROLE })))).toBe(true)
   })
 
   test('a hook gets the profile itself if that gives only short credentials', async () => {
     await home.configure(KEYS, `[profile short]\nrole_arn = ${ROLE}\nsource_profile = keys`)
-    serveSts('eu-west-1', inMinutes(15))
+    mockSts('eu-west-1', inMinutes(15))
     const variables = await aws.variablesForHook({ ...EU, profile: 'short' })
     expect({ ...process.env, ...variables }).toMatchObject({
       AWS_ACCESS_KEY_ID: undefined,
@@ -340,10 +350,10 @@ describe('the credentials of a hook', () => {
     ['a profile', { ...EU, profile: 'short' }],
   ])('those of %s stay in use if they cannot be renewed', async (_, scope) => {
     await home.configure(KEYS, `[profile short]\nrole_arn = ${ROLE}\nsource_profile = keys`)
-    serveSts('eu-west-1', inMinutes(20))
-    await keyAt(scope)
+    mockSts('eu-west-1', inMinutes(20))
+    await accessKeyIdFor(scope)
     nock.cleanAll()
-    failSts('eu-west-1', 403, 'ExpiredToken')
+    mockStsError('eu-west-1', 403, 'ExpiredToken')
     expect((await errorOf(aws.renewCredentials(scope))).code).toBe('AWS_SIGN_IN_FAILED')
     expect(await aws.variablesForHook(scope)).toMatchObject({ AWS_ACCESS_KEY_ID: 'eu-west-1' })
   })
@@ -397,9 +407,9 @@ describe('endpoints', () => {
         return actions.length === 1 ? [200, { Clusters }] : [500, {}]
       })
     const settings = settingsOf({ clusters: [{ region: EU.region, hsms: 0 }] })
-    const member = { ...settings.members[0], profile: 'keys' }
-    const family = openFamily({ ...settings, members: [member] }, io, { services: { aws } })
-    expect((await startCluster(family, member)).error?.code).toBe('AWS_UNREACHABLE')
+    const cluster = { ...settings.members[0], profile: 'keys' }
+    const family = openFamily({ ...settings, members: [cluster] }, io, { services: { aws } })
+    expect((await startCluster(family, cluster)).error?.code).toBe('AWS_UNREACHABLE')
     expect(actions).toEqual(['DescribeClusters', 'CreateHsm'])
   })
 
@@ -413,7 +423,7 @@ describe('endpoints', () => {
     ])
   })
 
-  test("an endpoint is the simulator only if it says so, and silence isn't a no", async () => {
+  test("an endpoint is the simulator only if it says so, and one that doesn't answer is an error", async () => {
     expect(await aws.isSimulated(EU)).toBe(false)
     nock.restore()
     using endpoint = await listenOnLoopback(
@@ -422,12 +432,12 @@ describe('endpoints', () => {
         else response.writeHead(404, url === '/sim' ? { 'x-lockstep-simulator': '1' } : {}).end()
       }),
     )
-    const answers = []
+    const answers: Record<string, unknown> = {}
     for (const path of ['sim', 'other', 'unreachable']) {
       process.env['AWS_ENDPOINT_URL'] = `${endpoint.url}/${path}`
-      answers.push(await aws.isSimulated(EU).catch((error) => error.code))
+      answers[path] = await aws.isSimulated(EU).catch((error) => error.code)
     }
-    expect(answers).toEqual([true, false, 'AWS_UNREACHABLE'])
+    expect(answers).toEqual({ sim: true, other: false, unreachable: 'AWS_UNREACHABLE' })
   })
 })
 
@@ -469,17 +479,17 @@ describe('a proxy and a CA bundle', () => {
   test.each([
     ['a call', EU],
     ['a sign-in', { ...EU, roleArn: ROLE }],
-  ])('%s blames the Region if a proxy says 503, but not if it says 401 or is down', async (_, place) => {
+  ])('%s blames the Region if a proxy says 503, but not if it says 401 or is down', async (_, scope) => {
     nock.restore()
     using proxy = await listenOnLoopback(createServer())
     let status = 503
     proxy.server.on('connect', (_request, socket) => socket.end(`HTTP/1.1 ${status} No\r\n\r\n`))
     process.env['HTTPS_PROXY'] = proxy.url
-    expect((await errorOf(describeClusters(aws, place))).code).toBe('AWS_UNREACHABLE')
+    expect((await errorOf(describeClusters(aws, scope))).code).toBe('AWS_UNREACHABLE')
     status = 401
-    expect((await errorOf(describeClusters(aws, place))).code).toBe('AWS_FAILED')
+    expect((await errorOf(describeClusters(aws, scope))).code).toBe('AWS_FAILED')
     proxy.server.close()
-    expect((await errorOf(describeClusters(aws, place))).code).toBe('AWS_FAILED')
+    expect((await errorOf(describeClusters(aws, scope))).code).toBe('AWS_FAILED')
   })
 
   test.each([

@@ -37,7 +37,7 @@ export function useAwsEnvironment() {
   }
 }
 
-/** Makes a place from a Region's name. */
+/** Returns the `AwsScope` for a Region's name and an identity. */
 export function at(region: string, identity: Identity = {}): AwsScope {
   return { ...identity, region: region as RegionName }
 }
@@ -56,7 +56,8 @@ export async function listenOnLoopback(server: Server) {
 
 /**
  * Serves CloudHSM and SSO over TLS, under their real names, which only a forward proxy resolves.
- * @param login is the `USER:PASSWORD` that the proxy requires
+ * @param caFile where to write the certificate that a client must trust
+ * @param login the `USER:PASSWORD` that the proxy requires
  */
 export async function startAwsBehindProxy(caFile: string, login: string) {
   const { generate } = await import('selfsigned')

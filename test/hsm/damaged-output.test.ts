@@ -10,7 +10,7 @@ import type { Turn } from '../../src/hsm/pty/terminal-driver.js'
 import { inTerminal } from '../harness/in-process-utilities.js'
 import { TEST_ALL } from '../harness/test-all.js'
 import { ADMIN, ADMIN_PASSWORD, APP, NEW, OLD, SEND, startFleet } from './fleet.js'
-import { recording, replaying } from './replaying.js'
+import { recordingTerminal, replayingTerminal } from './replaying.js'
 
 const start = jest.fn<typeof startInTerminal>()
 jest.unstable_mockModule('../../src/hsm/pty/terminal.js', () => ({ startInTerminal: start }))
@@ -18,13 +18,13 @@ jest.unstable_mockModule('../../src/hsm/pty/terminal.js', () => ({ startInTermin
 // The pauses before a restart take no time.
 jest.spyOn(systemClock, 'wait').mockResolvedValue()
 
-const ANSWERS = ['refused', 'done', 'failed', 'done']
+const EXPECTED_KINDS = ['refused', 'done', 'failed', 'done']
 const LOG_LINE =
   '2026-11-29T02:31:02.150Z INFO  [793] ThreadId(5) [cloudhsm_provider::hsm1] Retrying > \r\n'
 
 /** Records a failed login, a login, a refused change and a change. */
 async function record(utility: UtilityName) {
-  start.mockImplementation((path, { args }) => recording(inTerminal(path, args, {}), []))
+  start.mockImplementation((path, { args }) => recordingTerminal(inTerminal(path, args, {}), []))
   const transcript = new Transcript()
   const { b, client } = await startFleet(utility, { transcript })
   // The first session and the first login start the program more than once.
@@ -50,16 +50,16 @@ async function record(utility: UtilityName) {
     return { answers, kinds: answers.map(({ kind }) => kind), failure }
   }
   const turns: Turn[] = []
-  start.mockImplementation((path, { args }) => recording(inTerminal(path, args, {}), turns))
-  expect((await run()).kinds).toEqual(ANSWERS)
-  const replay = (...args: Parameters<typeof replaying>) => {
-    start.mockImplementation(() => replaying(...args))
+  start.mockImplementation((path, { args }) => recordingTerminal(inTerminal(path, args, {}), turns))
+  expect((await run()).kinds).toEqual(EXPECTED_KINDS)
+  const replay = (...args: Parameters<typeof replayingTerminal>) => {
+    start.mockImplementation(() => replayingTerminal(...args))
     return run()
   }
   return { turns: turns as readonly Turn[], replay, transcript }
 }
 
-/** The turns up to `index`, in which the utility prints something else and then ends. */
+/** Returns the turns before `index`, and then a last one in which the utility prints this text. */
 function endingWith(turns: readonly Turn[], index: number, printed: string): Turn[] {
   return [...turns.slice(0, index), { printed, typed: null }]
 }
@@ -67,7 +67,7 @@ function endingWith(turns: readonly Turn[], index: number, printed: string): Tur
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test('output that arrives one character at a time yields the same answers', async () => {
     const { turns, replay } = await record(utility)
-    expect((await replay(turns, (text) => [...text])).kinds).toEqual(ANSWERS)
+    expect((await replay(turns, (text) => [...text])).kinds).toEqual(EXPECTED_KINDS)
   })
 
   test('a utility that dies in any output yields only the answers that were complete', async () => {
@@ -77,7 +77,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
         const { kinds, failure } = await replay(endingWith(turns, index, printed.slice(0, length)))
         // Before its first prompt, the program may be blamed in place of an HSM.
         expect(failure).toBeInstanceOf(index === 0 ? Error : HsmFailure)
-        expect(kinds).toEqual(ANSWERS.slice(0, kinds.length))
+        expect(kinds).toEqual(EXPECTED_KINDS.slice(0, kinds.length))
       }
     }
   })
@@ -99,9 +99,11 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
       const from = at % end
       const printed = turn.printed.slice(0, from) + put + turn.printed.slice(from + take)
       const { kinds } = await replay(
-        turns.map((other) => (other === turn ? { ...turn, printed } : other)),
+        turns.map((original) => (original === turn ? { ...turn, printed } : original)),
       )
-      expect([kinds[0], kinds[2]]).not.toContain('done')
+      const [wrongPasswordLogin, , missingUserChange] = kinds
+      expect(wrongPasswordLogin).not.toBe('done')
+      expect(missingUserChange).not.toBe('done')
     })
     await fc.assert(property, { seed: 29, numRuns: TEST_ALL ? 60 : 15 })
   })
@@ -139,5 +141,5 @@ test("cloudhsm-cli's log lines after every character change no answer", async ()
   const noisy = (text: string) => [
     text.replace(/\r\n|./gs, (character) => `${character}${LOG_LINE}`),
   ]
-  expect((await replay(turns, noisy)).kinds).toEqual(ANSWERS)
+  expect((await replay(turns, noisy)).kinds).toEqual(EXPECTED_KINDS)
 })

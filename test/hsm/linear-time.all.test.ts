@@ -12,10 +12,11 @@ import { parseMValue, parseTokenValidity } from '../../src/hsm/cmu/tokens.js'
 import { OutputBuffer } from '../../src/hsm/pty/output.js'
 
 /**
- * At this size, linear time is a fraction of a second, and quadratic time is minutes.
+ * The length of each input. At this size, linear time is a fraction of a second, and quadratic time
+ * is minutes.
  */
 const SIZE = 1024 * 1024
-/** Jest's own timeout can't interrupt a regular expression. */
+/** The time limit for one parser. Jest's own timeout can't interrupt a regular expression. */
 const GIVE_UP_MS = 50_000
 
 const PANIC = "thread 'a' panicked at "

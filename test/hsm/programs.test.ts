@@ -32,7 +32,7 @@ const newFolder = tempFolders()
 beforeEach(() => void jest.spyOn(systemClock, 'wait').mockResolvedValue())
 afterEach(() => void jest.restoreAllMocks().useRealTimers())
 
-/** No HSM listens there. */
+/** A cluster at an address where no HSM listens. */
 const CLUSTER: Omit<Target, 'id'> = {
   clusterId: A,
   region: 'us-east-1' as RegionName,
@@ -60,6 +60,7 @@ function setVariables(variables: NodeJS.ProcessEnv) {
   return jest.replaceProperty(process, 'env', { ...process.env, ...variables })
 }
 
+/** Writes a shell script that plays the utility or its wrapper, and returns its path. */
 async function script(lines: string, mode = 0o755): Promise<string> {
   const path = join(await newFolder(), 'utility')
   await writeFile(path, `#!/bin/sh\n${lines}\n`, { mode })
@@ -156,7 +157,7 @@ test.each([
 })
 
 describe('cloudhsm-cli', () => {
-  /** Takes `--config` only before the mode, keeps a copy of that file, and fails. */
+  /** A script that takes `--config` only before the mode, keeps a copy of that file, and fails. */
   const FAILING = `case "$*" in
     --version) echo 'CloudHSM CLI, version 5.17.1-1.el9 (10.0.0.1)' ;;
     interactive*) echo "error: unexpected argument '--config' found" ;;
@@ -257,7 +258,7 @@ describe('cloudhsm-cli', () => {
     expect(outcome).toBe(expected)
   })
 
-  test('a program that ignores --config is found out, although nothing shows its own', async () => {
+  test('a program that ignores --config is detected, although its answers look right', async () => {
     const { sim, a, b } = await startFleet('cloudhsm-cli')
     const path = await script(`[ "$1" = --version ] && exec echo 5.17.1
       exec '${sim.env['LOCKSTEP_CLOUDHSM_CLI']}' "$1" "$2" "$3" --config "$0.cfg"`)
@@ -307,7 +308,9 @@ test("a CloudHSM CLI without --config works only if the host's config has AWS's 
   }
 })
 
-/** This shell command succeeds for a session, since only its config has an address. */
+/**
+ * A shell command that succeeds only in a session, since no other start has an HSM in its config.
+ */
 const IN_SESSION = 'case $(cat session.cfg 2> /dev/null) in *hostname*) ;; *) false ;; esac'
 
 test.each([

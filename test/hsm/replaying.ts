@@ -3,7 +3,7 @@ import type { Turn } from '../../src/hsm/pty/terminal-driver.js'
 import type { FakeTerminal } from '../harness/in-process-utilities.js'
 
 /** Returns a terminal that appends all that passes through it to `turns`. */
-export function recording(terminal: FakeTerminal, turns: Turn[]): Terminal {
+export function recordingTerminal(terminal: FakeTerminal, turns: Turn[]): Terminal {
   let turn: Turn = { printed: '', typed: null }
   turns.push(turn)
   terminal.onData((piece) => {
@@ -23,10 +23,11 @@ export function recording(terminal: FakeTerminal, turns: Turn[]): Terminal {
 }
 
 /**
- * A terminal that prints each turn once the recorded line was typed. It ends after the last, or at
- * any other line.
+ * Returns a terminal that prints each turn once the recorded line was typed. Its program exits
+ * after the last turn, or if any other line is typed.
+ * @param split cuts a turn's output into the pieces in which it arrives
  */
-export function replaying(
+export function replayingTerminal(
   turns: readonly Turn[],
   split = (text: string): readonly string[] => [text],
 ): Terminal {

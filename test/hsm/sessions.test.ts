@@ -42,10 +42,11 @@ async function sign({ digests }: UnsignedToken): Promise<Buffer[]> {
   return digests.map((digest) => signDigest(privateKey, digest))
 }
 
-const NOT_TYPABLE = { code: 'USAGE' }
+const USAGE_ERROR = { code: 'USAGE' }
 
-/** On the first of these clocks, no time limit ever ends. On the second, each ends at once. */
+/** A clock on which no time limit ever ends. */
 const PATIENT: Clock = { now: Date.now, wait: () => new Promise(() => undefined) }
+/** A clock on which each time limit ends at once. */
 const IMPATIENT: Clock = { now: Date.now, wait: () => setImmediate() }
 
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
@@ -56,10 +57,10 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
       kind: 'refused',
       reason: 'login-refused',
     })
-    const counted = (await sim.state()).hsms.filter(({ users }) =>
+    const hsmsWithFailure = (await sim.state()).hsms.filter(({ users }) =>
       users.some(({ failures }) => failures === 1),
     )
-    expect(counted.map(({ hsmId }) => hsmId)).toEqual(idsOf(b))
+    expect(hsmsWithFailure.map(({ hsmId }) => hsmId)).toEqual(idsOf(b))
   })
 
   test('a write needs approvals if the cluster has a quorum', async () => {
@@ -108,7 +109,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const login = (await open([a])).login(a, APP, new Secret(`${OLD.reveal()}\rlogout`), {
       beforeSend,
     })
-    await expect(login).rejects.toMatchObject(NOT_TYPABLE)
+    await expect(login).rejects.toMatchObject(USAGE_ERROR)
     expect(beforeSend).not.toHaveBeenCalled()
   })
 
@@ -116,8 +117,8 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const { a, openAsAdmin } = await startFleet(utility)
     const session = await openAsAdmin(a)
     const user = { ...APP, name: 'app TEST-chosen-1' }
-    await expect(session.login(a, user, NEW, SEND)).rejects.toMatchObject(NOT_TYPABLE)
-    await expect(session.setPassword(a, user, NEW, SEND)).rejects.toMatchObject(NOT_TYPABLE)
+    await expect(session.login(a, user, NEW, SEND)).rejects.toMatchObject(USAGE_ERROR)
+    await expect(session.setPassword(a, user, NEW, SEND)).rejects.toMatchObject(USAGE_ERROR)
   })
 
   test('a write is typed right after beforeSend, before any other work can run', async () => {
@@ -262,7 +263,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     await sim.fault('busy', '--cluster', A)
     expect(await session.login(a, APP, NEW, SEND)).toMatchObject({ reason: 'busy' })
     expect(io.events.filter(({ type }) => type === 'wait-started')).toHaveLength(6)
-    expect(await mostFailures(sim)).toBe(0)
+    expect(await maxFailedLogins(sim)).toBe(0)
   })
 
   test('an address that two listed clusters have gets no session', async () => {
@@ -307,7 +308,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
 test("a cluster's ID can't add words to a command of CloudHSM CLI", async () => {
   const { a, open } = await startFleet('cloudhsm-cli')
   await expect(open([{ ...a, clusterId: `${A} --help` as ClusterId }])).rejects.toMatchObject(
-    NOT_TYPABLE,
+    USAGE_ERROR,
   )
 })
 
@@ -329,12 +330,12 @@ describe('cmu', () => {
     const { a, openAsAdmin } = await startFleet('cmu')
     const session = await openAsAdmin(a)
     const request = session.requestApproval(a, 'change', { ...ADMIN, name: 'admin /tmp/token' })
-    await expect(request).rejects.toMatchObject(NOT_TYPABLE)
+    await expect(request).rejects.toMatchObject(USAGE_ERROR)
     const token = { id: 'token', file: new Uint8Array(), digests: [], leftMs: 0 }
     const signatures = [
       { name: 'alice;\nApproval File = /etc/shadow', signature: new Uint8Array() },
     ]
-    await expect(session.approve(a, token, signatures)).rejects.toMatchObject(NOT_TYPABLE)
+    await expect(session.approve(a, token, signatures)).rejects.toMatchObject(USAGE_ERROR)
   })
 
   test('CMU in limited commands mode is refused although a prompt follows', async () => {
@@ -347,7 +348,7 @@ describe('cmu', () => {
   })
 })
 
-/** The variants that show the least. */
+/** The simulator's switches with which the utilities' output says the least. */
 const behaviour = { errorTexts: 'nonsense', successLines: false }
 
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s with nonsense for every error', (utility) => {
@@ -403,7 +404,7 @@ test("a wrong password that one busy HSM hides isn't repeated", async () => {
   expect(await session.login(a, APP, NEW, SEND)).toMatchObject({
     reason: 'busy',
   })
-  expect(await mostFailures(sim)).toBe(1)
+  expect(await maxFailedLogins(sim)).toBe(1)
 })
 
 function skippingLast(target: Target): Target {
@@ -608,7 +609,8 @@ test('"HSM is disconnected" at an open port points to mutual TLS (pix-proxy-samp
   expect(await failureOf(open([a]))).toMatchObject({ kind: 'turned-away' })
 })
 
-async function mostFailures(sim: RunningFleet): Promise<number> {
+/** Returns the highest count of failed logins that any user has on any HSM. */
+async function maxFailedLogins(sim: RunningFleet): Promise<number> {
   const { hsms } = await sim.state()
   return Math.max(...hsms.flatMap(({ users }) => users.map(({ failures }) => failures)))
 }

@@ -34,9 +34,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test('a rotation asks as often as its plan says, and a rollback is signed too', async () => {
     const world = new World({ ...SIGNED, utility, users: [USER, INACTIVE] })
     await world.change('rotate')
-    expect([US, EU, AP].every((region) => world.works(region))).toBe(true)
+    expect([US, EU, AP].filter((region) => world.works(region))).toEqual([US, EU, AP])
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
-    expect(world.plans[0]?.notes.at(-1)).toContain(` ${tokens(world)} changes`)
+    expect(world.plans[0]?.notes.at(-1)).toContain(` ${tokenCount(world)} changes`)
     expect(world.calls.matching({ name: 'replicate' })).toEqual([])
     await world.change('rollback')
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
@@ -52,8 +52,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test('the admins are rotated with signatures, as often as the plan says', async () => {
     const world = new World({ utility, quorum: 2, secondAdmin: 'existing' })
     const result = await world.run((family) => rotateAdmins(family, { confirm: world.confirm }))
-    expect([result.outcome, world.hsms.accept(ADMIN, ADMIN_PASSWORD)]).toEqual(['done', false])
-    expect(world.plans[0]?.notes.join()).toContain(` ${tokens(world)} changes`)
+    expect(result.outcome).toBe('done')
+    expect(world.hsms.accept(ADMIN, ADMIN_PASSWORD)).toBe(false)
+    expect(world.plans[0]?.notes.join()).toContain(` ${tokenCount(world)} changes`)
   })
 })
 
@@ -91,8 +92,10 @@ test("applications run again with their old password if approvers don't sign", a
   const world = new World({ quorum: 2, hooks: true })
   world.signingMs = () => 60 * MINUTE
   const { error, undone } = await world.change('rotate')
-  expect([error?.code, undone]).toEqual(['APPROVAL_NEEDED', [US]])
-  expect([world.works(US), world.applications.running.has(US)]).toEqual([true, true])
+  expect(error?.code).toBe('APPROVAL_NEEDED')
+  expect(undone).toEqual([US])
+  expect(world.works(US)).toBe(true)
+  expect(world.applications.running.has(US)).toBe(true)
 })
 
 test("an approver's unusable key is found before applications stop", async () => {
@@ -128,30 +131,32 @@ test('check asks for a signature only with --admin-login, and only for MFA', asy
   expect(world.calls.matching({ name: 'sign' })).toEqual([])
   await world.run((family) => checkFamily(family, { adminLogin: true }))
   expect(world.calls.matching({ name: 'login', user: ADMIN, outcome: 'done' })).toHaveLength(3)
-  expect(tokens(world)).toBe(0)
+  expect(tokenCount(world)).toBe(0)
 })
 
 describe('while approvers are slow', () => {
   test('an expired token is replaced, and the leases last', async () => {
     const world = new World(ONE_CLUSTER)
-    world.signingMs = () => (tokens(world) < 3 ? 11 : 9) * MINUTE
+    world.signingMs = () => (tokenCount(world) < 3 ? 11 : 9) * MINUTE
     expect((await world.change('rotate')).outcome).toBe('done')
-    expect([tokens(world), world.works(US)]).toEqual([3, true])
+    expect(tokenCount(world)).toBe(3)
+    expect(world.works(US)).toBe(true)
   })
 
   test('the change pauses after 30 minutes, with no command in flight', async () => {
-    const { world, run } = await waiting(60 * MINUTE)
+    const { world, run } = await startSlowRotation(60 * MINUTE)
     await world.time.pass(28 * MINUTE)
     expect(run.state).toBe('running')
     await world.time.pass(2 * MINUTE)
     expect(run.end).toMatchObject({
       value: { outcome: 'paused', error: { code: 'APPROVAL_NEEDED' } },
     })
-    expect([world.calls.hsmWrites, world.state(US)?.inFlight]).toEqual([[], null])
+    expect(world.calls.hsmWrites).toEqual([])
+    expect(world.state(US)?.inFlight).toBeNull()
   })
 
   test('the run says who it waits for, and the first Ctrl-C pauses it', async () => {
-    const { world, run } = await waiting(5 * MINUTE)
+    const { world, run } = await startSlowRotation(5 * MINUTE)
     expect(run.events.at(-1)).toMatchObject({
       type: 'wait-started',
       what: expect.stringContaining('carol'),
@@ -162,7 +167,7 @@ describe('while approvers are slow', () => {
   })
 
   test('a run that is taken over sends no write', async () => {
-    const { world, run } = await waiting(5 * MINUTE)
+    const { world, run } = await startSlowRotation(5 * MINUTE)
     // The second run must not get as far as deleting the first one's token.
     world.calls.at({ name: 'login', pid: 2 }, 'kill-before')
     await world.startChange('rollback', { takeOver: true }).stopped()
@@ -177,7 +182,7 @@ test('a write that waits for a logout is signed again only when its token has ex
   world.applications.start(US, world.published(US))
   world.time.after(12 * MINUTE, () => world.applications.stop(US))
   expect((await world.change('rotate')).outcome).toBe('done')
-  expect(tokens(world)).toBe(2)
+  expect(tokenCount(world)).toBe(2)
 })
 
 describe('users sync', () => {
@@ -191,7 +196,8 @@ describe('users sync', () => {
     ]
     const world = new World({ ...SIGNED, utility: 'cmu', clusters })
     await syncToEurope(world)
-    expect([tokens(world), world.hsms.accept(USER, FIRST_PASSWORD, EU)]).toEqual([1, true])
+    expect(tokenCount(world)).toBe(1)
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
   })
 
   test("user replicate isn't sent to a cluster with a quorum", async () => {
@@ -208,10 +214,12 @@ test('users set-password is signed for each cluster', async () => {
   await world.run(async (family) =>
     setPassword(await openClones(family), { ...request, confirm: async () => true }),
   )
-  expect([tokens(world), world.hsms.accept(USER, password)]).toEqual([3, true])
+  expect(tokenCount(world)).toBe(3)
+  expect(world.hsms.accept(USER, password)).toBe(true)
 })
 
-function tokens(world: World): number {
+/** Returns how many quorum tokens have been requested. */
+function tokenCount(world: World): number {
   return world.calls.matching({ name: 'requestApproval' }).length
 }
 
@@ -220,7 +228,7 @@ function replaceSigners(world: World, signers: Partial<Signers>): void {
 }
 
 /** Returns a rotation that has waited a minute for its first signatures. */
-async function waiting(signingMs: number) {
+async function startSlowRotation(signingMs: number) {
   const world = new World(ONE_CLUSTER)
   world.signingMs = () => signingMs
   const run = world.startChange('rotate')

@@ -41,7 +41,7 @@ beforeEach(async () => {
 test.each([
   'cloudhsm-cli',
   'cmu',
-] as const)("a person signs %s's own tokens, with the operator's codes, and no file is left", async (utility) => {
+] as const)("a person signs %s's own tokens, with the codes that the run shows, and no file is left", async (utility) => {
   const keys = { password: OLD.reveal(), quorumKey: publicKey, mfaKey: publicKey }
   const users = ['alice', 'bob'].map((name) => ({ type: 'CO', name, ...keys }))
   const { client, b, changed } = await startFleet(utility, { users, cluster: { quorum: 2 } })
@@ -69,8 +69,11 @@ test.each([
   'base64',
 ])('a command gets the digest, and may print its signature as %s does', async (program) => {
   await writeFile(join(folder, 'signature'), SIGNATURE)
-  const signed = await collect(alice('command', `cd ${folder}; cat > digest; ${program} signature`))
-  expect([signed, await readFile(join(folder, 'digest'))]).toEqual([[SIGNATURE], sha256(RECORD)])
+  const signatures = await collect(
+    alice('command', `cd ${folder}; cat > digest; ${program} signature`),
+  )
+  expect(signatures).toEqual([SIGNATURE])
+  expect(await readFile(join(folder, 'digest'))).toEqual(sha256(RECORD))
 })
 
 test("an encrypted key's passphrase is asked for once", async () => {
@@ -144,10 +147,10 @@ function alice(kind: Signer['kind'], value: string): Signer {
   return { name: 'alice', publicKey, kind, value }
 }
 
-/** Returns a collector for which `meanwhile` takes the place of each pause between two looks at the folder. */
-function collectorOf(meanwhile?: () => Promise<unknown>): SignatureCollector {
+/** Returns a collector that calls `betweenPolls` instead of pausing while it polls the folder. */
+function collectorOf(betweenPolls?: () => Promise<unknown>): SignatureCollector {
   async function wait(ms: number, signal?: AbortSignal): Promise<void> {
-    await (ms < 1_000 ? meanwhile?.() : systemClock.wait(60_000, signal))
+    await (ms < 1_000 ? betweenPolls?.() : systemClock.wait(60_000, signal))
   }
   const person = alice('dir', folder)
   const signers = {
@@ -160,8 +163,10 @@ function collectorOf(meanwhile?: () => Promise<unknown>): SignatureCollector {
 async function collect(signer: Signer, collector = collectorOf()) {
   const { kind, purpose, expiresAt } = REQUEST
   const token = { file: RECORD, digests: [sha256(RECORD)] }
-  const need = { kind, count: 1, signers: [signer] }
-  return (await collector.collect(need, purpose, token, Date.parse(expiresAt)))?.get('alice')
+  const requiredSigners = { kind, count: 1, signers: [signer] }
+  return (await collector.collect(requiredSigners, purpose, token, Date.parse(expiresAt)))?.get(
+    'alice',
+  )
 }
 
 function approve(confirm = async (_: SigningRequest) => true): Promise<string[]> {

@@ -10,17 +10,17 @@ import {
 const [V4, V6] = ['10.1.0.2', '2001:db8::2'] as [EniIp, EniIp]
 const hsmId = 'hsm-aaaaaaaaaa2' as HsmId
 const hsm = { hsmId, eniIp: V4, eniIpV6: V6 }
-const WAYS = {
+const CONNECTIONS = {
   open: async () => null,
   refused: async () => 'refused' as const,
   slow: () => new Promise<null>((resolve) => setTimeout(resolve, 5, null)),
   timeout: () => new Promise<string>((resolve) => setTimeout(resolve, 5, 'silent')),
   unreachable: () => new Promise<never>(() => {}),
 }
-function network(v4: keyof typeof WAYS, v6: keyof typeof WAYS) {
+function network(v4: keyof typeof CONNECTIONS, v6: keyof typeof CONNECTIONS) {
   return {
     port: 2223,
-    connect: (host: string) => WAYS[host === V4 ? v4 : v6](),
+    connect: (host: string) => CONNECTIONS[host === V4 ? v4 : v6](),
   }
 }
 

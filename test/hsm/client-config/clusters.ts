@@ -1,25 +1,25 @@
 import type { ClusterId, EniIp, HsmId, RegionName, Sha256 } from '../../../src/core/ids.js'
 import type { Cluster, Hsm } from '../../../src/core/model/cluster.js'
 
-/** Returns the active HSM with this number in a cluster. */
-export function hsmOf(letter: string, at: number, change: Partial<Hsm> = {}): Hsm {
+/** Returns an active HSM whose ID and address are made from its cluster's letter and an index. */
+export function hsmOf(letter: string, index: number, overrides: Partial<Hsm> = {}): Hsm {
   return {
-    hsmId: `hsm-${letter.repeat(10)}${at}` as HsmId,
+    hsmId: `hsm-${letter.repeat(10)}${index}` as HsmId,
     hsmType: null,
-    eniIp: `10.${letter.charCodeAt(0) - 96}.0.${at}` as EniIp,
+    eniIp: `10.${letter.charCodeAt(0) - 96}.0.${index}` as EniIp,
     eniIpV6: null,
-    availabilityZone: `zone-${at}`,
+    availabilityZone: `zone-${index}`,
     state: 'ACTIVE',
-    ...change,
+    ...overrides,
   }
 }
 
-/** Returns a cluster named after a letter. All of them are clones. */
+/** Returns a cluster whose ID is made from a letter. By default, all such clusters are clones. */
 export function clusterOf(
   letter: string,
   region: string,
   hsms: readonly Hsm[],
-  change: Partial<Cluster> = {},
+  overrides: Partial<Cluster> = {},
 ): Cluster {
   return {
     clusterId: `cluster-${letter.repeat(11)}` as ClusterId,
@@ -32,7 +32,7 @@ export function clusterOf(
     sourceBackupId: null,
     certificateFingerprint: 'f'.repeat(64) as Sha256,
     hsms,
-    ...change,
+    ...overrides,
   }
 }
 
@@ -42,13 +42,13 @@ export function twoClones(hsmType = 'hsm2m.medium'): { a: Cluster; b: Cluster } 
     a: clusterOf(
       'a',
       'us-east-1',
-      [2, 3, 4].map((at) => hsmOf('a', at)),
+      [2, 3, 4].map((index) => hsmOf('a', index)),
       { hsmType },
     ),
     b: clusterOf(
       'b',
       'eu-west-1',
-      [2, 3].map((at) => hsmOf('b', at)),
+      [2, 3].map((index) => hsmOf('b', index)),
       { hsmType },
     ),
   }

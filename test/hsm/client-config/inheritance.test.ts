@@ -35,7 +35,8 @@ const ENTRIES = {
   unknown: entry('unknown', '192.0.2.1'),
 }
 
-function ofClone(entries: readonly ReturnType<typeof entry>[]) {
+/** Returns the entry from which cluster B takes its settings. */
+function inheritedEntry(entries: readonly ReturnType<typeof entry>[]) {
   return findConfigEntry(
     entries,
     { ...b, hsms: activeHsms(b) },
@@ -52,8 +53,8 @@ test.each([
   [['unknown', 'replaced'], undefined],
 ] as const)('of the entries %j, in either order, a cluster inherits from %s', (names, expected) => {
   const entries = names.map((name) => ENTRIES[name])
-  expect(ofClone(entries).settings['element']).toBe(expected)
-  expect(ofClone(entries.reverse()).settings['element']).toBe(expected)
+  expect(inheritedEntry(entries).settings['element']).toBe(expected)
+  expect(inheritedEntry(entries.reverse()).settings['element']).toBe(expected)
 })
 
 async function caFileWith(pem: string) {
@@ -64,14 +65,14 @@ async function caFileWith(pem: string) {
 
 test("an entry whose CA didn't issue the cluster's certificate is unrelated", async () => {
   const caFile = await caFileWith(otherCertificate)
-  expect(ofClone([{ ...ENTRIES.unknown, caFile }, ENTRIES.replaced]).settings['element']).toBe(
-    'replaced',
-  )
+  expect(
+    inheritedEntry([{ ...ENTRIES.unknown, caFile }, ENTRIES.replaced]).settings['element'],
+  ).toBe('replaced')
 })
 
 test('an unrelated cluster with the same CA supplies only that file', async () => {
   const caFile = await caFileWith(certificate)
-  expect(ofClone([{ ...ENTRIES.stranger, caFile }])).toEqual({
+  expect(inheritedEntry([{ ...ENTRIES.stranger, caFile }])).toEqual({
     from: 'defaults',
     hostnames: [],
     caFile,

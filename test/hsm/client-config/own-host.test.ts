@@ -212,7 +212,10 @@ async function setUp(hsmType: string) {
   return { source, clone }
 }
 
-/** The config is as `configure-cli -a` leaves it, with one address and no cluster ID. */
+/**
+ * Starts two clones that enforce mutual TLS, and writes the host's config as `configure-cli -a`
+ * leaves it, with one address and no cluster ID.
+ */
 async function setUpWithMutualTls(hsmType = 'hsm2m.medium'): Promise<void> {
   const { source } = await setUp(hsmType)
   await fleet.fault('mtls')
@@ -230,14 +233,20 @@ async function setUpWithMutualTls(hsmType = 'hsm2m.medium'): Promise<void> {
 }
 
 async function writeCmuConfig(...servers: object[]): Promise<void> {
-  const usual = { name: 'first', port: 2225, e2e_encryption: { owner_cert_path: path('ca.crt') } }
+  const defaults = {
+    name: 'first',
+    port: 2225,
+    e2e_encryption: { owner_cert_path: path('ca.crt') },
+  }
   await writeFile(
     path('host.cfg'),
-    JSON.stringify({ servers: servers.map((server) => ({ ...usual, ...server })) }),
+    JSON.stringify({ servers: servers.map((server) => ({ ...defaults, ...server })) }),
   )
 }
 
-/** `check` can't tell, and `doctor` has one problem, which is this host's. */
+/**
+ * Asserts that `check` ends without a verdict, and that `doctor` finds only this unreadable file.
+ */
 async function expectHostFault(file: string): Promise<void> {
   const message = expect.stringContaining(`can't read ${file}`)
   expect(await run('check')).toMatchObject({ exitCode: 3, stdout: message })

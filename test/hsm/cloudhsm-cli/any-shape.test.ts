@@ -111,7 +111,7 @@ test.each<[string, (any: Noise) => unknown, unknown]>([
           Object.fromEntries([...fields, 'added'].map((field) => [field, stream.next().value])),
         ),
       )
-    expect([await read(any)]).toMatchObject([expected])
+    expect({ parsed: await read(any) }).toMatchObject({ parsed: expected })
   })
   await fc.assert(property, { seed: 43, numRuns: 60 })
 })

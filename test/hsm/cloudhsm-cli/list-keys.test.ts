@@ -8,15 +8,17 @@ const A = 'cluster-aaaaaaaaaaa'
 
 describe('with pages of three', () => {
   const ATTRIBUTES = { class: 'secret-key', token: true }
-  const keyOf = (id: number, more = {}) => ({
+  const keyOf = (id: number, overrides = {}) => ({
     'key-reference': `0x${id}`,
     attributes: ATTRIBUTES,
-    ...more,
+    ...overrides,
   })
 
   /**
-   * @param states are the keys at each command. The last ones stay.
-   * @param changes replace fields of each page
+   * Runs `listKeys` against a fake program that returns three keys on each page.
+   * @param states the IDs of the keys that exist at each command. The last list applies to all
+   *   further commands.
+   * @param changes fields to replace in each page
    */
   const read = (states: readonly (readonly number[])[], changes: object = {}) => {
     let commands = 0
@@ -50,8 +52,8 @@ describe('with pages of three', () => {
     ['a key is deleted and another created, so that the total stays', [2, 3, 4, 5, 6, 7]],
     ['a key is inserted', [7, ...SIX]],
     ['all keys are deleted', []],
-  ])('listKeys asks to be repeated if %s between two pages', async (_, later) => {
-    await expect(read([SIX, later])).rejects.toThrow('busy')
+  ])('listKeys asks to be repeated if %s between two pages', async (_, laterIds) => {
+    await expect(read([SIX, laterIds])).rejects.toThrow('busy')
   })
 
   test.each([
@@ -73,13 +75,15 @@ describe('with pages of three', () => {
       ...[{ label: 'a' }, { id: '0x01' }],
     ]
     const keys = await read([[1, 2, 3, 4, 5, 6, 7]], {
-      matched_keys: changes.map((more, id) =>
-        keyOf(id, { attributes: { ...ATTRIBUTES, ...more } }),
+      matched_keys: changes.map((overrides, id) =>
+        keyOf(id, { attributes: { ...ATTRIBUTES, ...overrides } }),
       ),
       returned_key_count: changes.length,
     })
     const identities = keys.map(({ identity }) => identity)
-    expect(identities.map((one) => identities.indexOf(one))).toEqual([0, 0, 2, 3, 4, 5, 6])
+    expect(identities.map((identity) => identities.indexOf(identity))).toEqual([
+      0, 0, 2, 3, 4, 5, 6,
+    ])
     expect(keys.filter(({ checkValue }) => checkValue)).toMatchObject([{ reference: '0x4' }])
   })
 

@@ -147,14 +147,14 @@ describe('what could stop a first run', () => {
     ).toMatchObject({ reason: 'user-logged-in' })
   })
 
-  test('each question for the cursor gets one answer, wherever it is cut (reedline, issue 1009)', () => {
+  test('each cursor query gets one answer, wherever it is cut (reedline, issue 1009)', () => {
     const output = 'a\u001b[6n\u001b[6m[6n\u001b[6n'
     const halves = [...output].map((_, at) => [output.slice(0, at), output.slice(at)])
     for (const pieces of [[...output], ...halves])
       expect(pieces.map(createCursorResponder()).join('')).toBe('\u001b[1;1R'.repeat(2))
   })
 
-  test("a question for the cursor gets no answer at a password's prompt", () => {
+  test("a cursor query gets no answer at a password's prompt", () => {
     const pieces = ['\u001b[6nEnter password:', '\u001b[6n', '\n\u001b[6n']
     expect(pieces.map(createCursorResponder())).toEqual(['', '', '\u001b[1;1R'])
   })

@@ -91,15 +91,15 @@ test.each<[object, object[]]>([
   [{ mfa: [{ status: 'pending' }] }, [{ inconsistent: ['unreadable'] }]],
   [{ 'cluster-coverage': undefined }, [{ inconsistent: ['unreadable'] }]],
   [{ role: 'inconsistent' }, [{ type: 'CO', inconsistent: ['role'] }, { type: 'CU' }]],
-])('a listed user with %j is %j', (more, expected) => {
-  expect(parseUserList({ users: [{ ...ROW, ...more }] })).toMatchObject(expected)
+])('a listed user with %j is %j', (overrides, expected) => {
+  expect(parseUserList({ users: [{ ...ROW, ...overrides }] })).toMatchObject(expected)
 })
 
 test.each<object>([
   { username: 7 },
   { username: 'a\u001b[2J' },
-])("a list whose only user has %j isn't understood", (more) => {
-  expect(() => parseUserList({ users: [{ ...ROW, ...more }] })).toThrow(UnexpectedOutputError)
+])("a list whose only user has %j isn't understood", (overrides) => {
+  expect(() => parseUserList({ users: [{ ...ROW, ...overrides }] })).toThrow(UnexpectedOutputError)
 })
 
 test.each<unknown>([
@@ -135,10 +135,8 @@ test.each([
   'Received error response code from Server. Response Code: 187',
 ])('"%s" refuses a login or a change as busy', (text) => {
   const busy = { kind: 'refused', reason: 'busy', text }
-  expect([toLoginResult(parseAnswer(text), APP, true), toChangeResult(failed(text), APP)]).toEqual([
-    busy,
-    busy,
-  ])
+  expect(toLoginResult(parseAnswer(text), APP, true)).toEqual(busy)
+  expect(toChangeResult(failed(text), APP)).toEqual(busy)
 })
 
 test.each([
@@ -177,14 +175,13 @@ test("names that look like prompts aren't prompts while their answer arrives", (
 })
 
 test("a command prompt that is drawn again around the input isn't a new one", () => {
-  expect([true, false].map((isOwnLine) => findCliPrompt('aws-cloudhsm>', isOwnLine))).toEqual([
-    'command',
-    null,
-  ])
+  expect(findCliPrompt('aws-cloudhsm>', true)).toBe('command')
+  expect(findCliPrompt('aws-cloudhsm>', false)).toBeNull()
 })
 
 test('the quorum is a number, a string or an object, and otherwise 0', () => {
-  expect(
-    [{ user: 2 }, { user: '2' }, { user: { value: 3 } }, 'none'].map(parseQuorumValues),
-  ).toEqual([2, 2, 3, 0])
+  expect(parseQuorumValues({ user: 2 })).toBe(2)
+  expect(parseQuorumValues({ user: '2' })).toBe(2)
+  expect(parseQuorumValues({ user: { value: 3 } })).toBe(3)
+  expect(parseQuorumValues('none')).toBe(0)
 })

@@ -153,9 +153,8 @@ test('getMValue is read for one service', () => {
 })
 
 test('a prompt is a whole line, and may name a server', () => {
-  expect(['server 12> ', 'a user called aws-cloudhsm>'].map(findCmuPrompt)).toEqual([
-    'server',
-    null,
-  ])
-  expect(['server 12> ', 'aws-cloudhsm>'].map(serverIdOfPrompt)).toEqual([12, null])
+  expect(findCmuPrompt('server 12> ')).toBe('server')
+  expect(findCmuPrompt('a user called aws-cloudhsm>')).toBeNull()
+  expect(serverIdOfPrompt('server 12> ')).toBe(12)
+  expect(serverIdOfPrompt('aws-cloudhsm>')).toBeNull()
 })

@@ -11,7 +11,7 @@ const LIMITS = { silenceMs: 6_000, replyMs: 12_000 }
 beforeEach(() => void jest.useFakeTimers())
 afterEach(() => void jest.useRealTimers())
 
-/** A driver with a program that the test controls. */
+/** Returns a driver on a fake terminal, and a function with which the test prints to it. */
 function startDriver() {
   const onOutput = jest.fn<(listener: (piece: string) => void) => void>()
   const terminal = { type: jest.fn(), kill: jest.fn(), onExit: jest.fn(), onOutput }

@@ -20,8 +20,8 @@ function run(command: string) {
 test('all output of a program arrives before its exit code', async () => {
   const printMegabyte = 'head -c 1000000 /dev/zero | tr "\\0" x; echo END; exit 3'
   const runs = await Promise.all(Array.from({ length: 3 }, () => run(printMegabyte)))
-  expect(runs.map(({ output, exitCode }) => [output.length, exitCode])).toEqual(
-    Array(3).fill([1_000_005, 3]),
+  expect(runs.map(({ output, exitCode }) => ({ length: output.length, exitCode }))).toEqual(
+    Array(3).fill({ length: 1_000_005, exitCode: 3 }),
   )
 })
 
@@ -38,12 +38,13 @@ test("a program doesn't keep the terminal of an earlier one open", async () => {
   expect(output).not.toContain('ptmx')
 })
 
-test('the end mark is found wherever the output is cut, and similar text stays output', () => {
+test('the exit marker is found wherever the output is cut, and similar text stays output', () => {
   const text = 'a \x1e b \x1e00f c \x1e00fe 1\x1e.'
   const output = `${text}\x1e00ff 12\x1equit`
   for (let cut = 0; cut <= output.length; cut += 1) {
-    const mark = new ExitMarker('00ff')
-    const [first, second] = [mark.take(output.slice(0, cut)), mark.take(output.slice(cut))]
-    expect([first.text + second.text, second.exitCode]).toEqual([text, 12])
+    const marker = new ExitMarker('00ff')
+    const [first, second] = [marker.take(output.slice(0, cut)), marker.take(output.slice(cut))]
+    expect(first.text + second.text).toBe(text)
+    expect(second.exitCode).toBe(12)
   }
 })

@@ -13,7 +13,8 @@ test('without Bash, no utility starts', async () => {
   const error = await errorOf(() =>
     startInTerminal('/bin/true', { args: [], cwd: '/', ignoredSignals: [] }),
   )
-  expect([error.code, error.message]).toEqual(['UTILITY_FAILED', 'this host has no /bin/bash'])
+  expect(error.code).toBe('UTILITY_FAILED')
+  expect(error.message).toBe('this host has no /bin/bash')
 })
 
 test("without Bash, a command fails, and doesn't run in another shell", async () => {
