@@ -16,7 +16,7 @@ import {
 } from '../../src/dr/record/record-schema.js'
 import { unchangedResult } from '../../src/family/results/command-result.js'
 import { STATE_FORMAT, stateSchema } from '../../src/family/state/document.js'
-import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
+import { rotateAdmins } from '../../src/rotation/rotate-admins.js'
 import { errorOf } from '../assertions/errors.js'
 import { stepText } from '../assertions/screens.js'
 import { projectPath } from '../harness/project.js'

@@ -1,7 +1,7 @@
 import { ChangeCommand } from '../../cli/change-command.js'
 import { changeFlags, familyArg, reasonFlag } from '../../cli/flags.js'
-import { rotateAdmins } from '../../rotation/kinds/admins.js'
 import type { ChangeResult } from '../../rotation/model/change.js'
+import { rotateAdmins } from '../../rotation/rotate-admins.js'
 
 const { skip: _skip, ...flagsWithoutSkip } = changeFlags
 

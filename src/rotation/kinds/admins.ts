@@ -1,15 +1,8 @@
 // `rotate admin`: sets new passwords for `admin` and `second-admin`, or finishes an interrupted run.
 // It's a change of `family.admins`, whose users are the two admins, and whose state is `admin-state`.
 
-import { LockstepError } from '../../core/errors/errors.js'
 import { type Credential, generatePassword } from '../../core/model/password.js'
-import { Skip } from '../../core/model/skip.js'
-import { formatList } from '../../core/text/format.js'
-import type { FamilyContext } from '../../family/context/family.js'
-import { firstAdminCredential, requireAdmins } from '../../family/logins/admin-state.js'
-import { nextStep } from '../../family/next-step/next-step.js'
-import { readFamily } from '../../family/regions/read-family.js'
-import { unpublishedSources } from '../../family/secrets/admin-secret.js'
+import { firstAdminCredential } from '../../family/logins/admin-state.js'
 import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
 import type { ClusterSettings } from '../../family/settings/settings.js'
 import type { Generation } from '../../family/state/document.js'
@@ -20,7 +13,6 @@ import {
   withGeneration,
 } from '../../family/state/history.js'
 import { AdminWriter } from '../apply/admin-writer.js'
-import type { ChangeRequest, ChangeResult } from '../model/change.js'
 import type { ListedRegion } from '../model/change-context.js'
 import {
   type ChangeContext,
@@ -33,10 +25,10 @@ import {
   withOwnDecision,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
-import { runChange } from '../run-change.js'
 import { USUAL_KIND } from './base.js'
 
-const ADMINS_KIND: ChangeKind = {
+/** The kind of change that `rotateAdmins` runs. */
+export const ADMINS_KIND: ChangeKind = {
   ...USUAL_KIND,
   name: 'admins',
   password: 'new',
@@ -58,43 +50,6 @@ const ADMINS_KIND: ChangeKind = {
       : ['There is no rollback. If it stops, run it again.'],
   // It can't skip anything.
   remedyForUnusableRegion: () => null,
-}
-
-/**
- * Changes the admins' passwords on every cluster. The result has the admins' status.
- * @throws {LockstepError} `SETTINGS_INVALID` without `second-admin` and `admin-state`, and
- * otherwise as `runChange` does
- */
-export async function rotateAdmins(
-  family: FamilyContext,
-  request: Omit<ChangeRequest, 'skip'>,
-): Promise<ChangeResult> {
-  const admins = requireAdmins(family)
-  await requireNoOutage(family)
-  const result = await runChange(admins, ADMINS_KIND, {
-    ...request,
-    skip: Skip.NOTHING,
-  })
-  const outdated = unpublishedSources(family.settings)
-  if (result.outcome === 'done' && outdated.length > 0) {
-    family.io.report({
-      type: 'warning',
-      message: `admin-password (${formatList(outdated)}) is outdated now, and logins with it would lock the admin.`,
-      remedy: {
-        instruction: 'Get the new one:',
-        command: family.command('password get', { admin: true, to: 'file:admin-password' }),
-      },
-    })
-  }
-  return result
-}
-
-/** The admins change on every cluster or on none, so this can't leave a lost Region out. */
-async function requireNoOutage(family: FamilyContext): Promise<void> {
-  const { allRegions, skip } = await readFamily(family, Skip.NOTHING)
-  if (skip.lost.length === 0) return
-  const message = `can't change the admins while ${family.settings.name} is failed over`
-  throw new LockstepError('UNFINISHED_CHANGE', message, nextStep(family, allRegions, skip))
 }
 
 /** Finds an admin who can log in on each cluster. So a mistyped password is never stored. */
