@@ -22,6 +22,7 @@ import { type ConvergeResult, converge } from './apply/converge.js'
 import { askAgain, readPasswords } from './apply/read-passwords.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './model/change.js'
 import type { ChangeKind } from './model/change-kind.js'
+import { affectsApplications, rulesOf } from './model/change-rules.js'
 import { buildPlan, expectedStages, outdatedSecrets, type Plan } from './plan/plan.js'
 import { summarizePlan } from './plan/plan-summary.js'
 
@@ -87,7 +88,7 @@ async function readFor(
   given: Skip,
   alreadyRead?: RegionsByName,
 ): Promise<FamilyReading> {
-  if (alreadyRead || !kind.skipsLost)
+  if (alreadyRead || !rulesOf(kind).skipsLost)
     return { allRegions: alreadyRead ?? (await readRegions(family, given)), skip: given }
   const { allRegions, skip } = await readFamily(family, given)
   return { allRegions: withoutLost(allRegions, skip), skip }
@@ -134,7 +135,7 @@ async function requireKnownOutage({
   summary,
 }: PlannedChange): Promise<void> {
   const { lost, named } = request.skip
-  const isRisky = summary.risk !== null || kind.password === 'new'
+  const isRisky = summary.risk !== null || rulesOf(kind).password === 'new'
   if (!isRisky || request.isInteractive || lost.every((name) => named.includes(name))) return
   const fact = `${family.settings.name} is failed over from ${formatList(lost)}`
   if (await confirmInteractively(family.io, `${fact}. Change the Regions with the traffic?`)) return
@@ -242,6 +243,6 @@ function resultOf(
     status,
     next: toStep(advice, family),
     advice: () => advice,
-    delivery: plan.kind.hasApplications ? deliveryStepIfNeeded(family, status) : undefined,
+    delivery: affectsApplications(plan.kind) ? deliveryStepIfNeeded(family, status) : undefined,
   }
 }

@@ -37,8 +37,6 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
   return {
     ...repair,
     name: 'failback',
-    skipsLost: false,
-    retriesStoredOnce: true,
     requireReady(context, given) {
       // With `--all`, a family is read again when its turn comes.
       if (!isSameOutage(outage, outageOf(context.regions.map(({ region }) => region))))

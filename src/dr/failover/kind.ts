@@ -15,7 +15,7 @@ import {
   generationById,
   isKnown,
 } from '../../family/state/history.js'
-import { USUAL_KIND } from '../../rotation/kinds/base.js'
+import { BASE_KIND } from '../../rotation/kinds/base.js'
 import type { ListedRegion } from '../../rotation/model/change-context.js'
 import {
   type ChangeContext,
@@ -33,19 +33,8 @@ import type { UnusableRegion } from '../../rotation/model/remedies.js'
  */
 export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
   return {
-    ...USUAL_KIND,
+    ...BASE_KIND,
     name: 'failover',
-    password: 'published',
-    // Its Regions are down already, so none has to wait for another.
-    isStaged: false,
-    bakes: false,
-    applicationsStop: 'where-broken',
-    onlyRestoresService: true,
-    setsInactiveUser: true,
-    skipsLost: false,
-    takesLeases: true,
-    // It stores passwords only in the Regions where it sets them, so the state would stay empty.
-    replacesDamagedState: false,
     choose: (context) => choose(context, started),
     // `--retry` may show that a Region works after all.
     needsNoChange: (context, listed) => !needsFailover(context, listed, started),

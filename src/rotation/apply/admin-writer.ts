@@ -17,8 +17,6 @@ import { type ClusterTargets, HsmWriter } from './hsm-writer.js'
  * state always knows one admin's working password, wherever the run stops.
  */
 export class AdminWriter extends HsmWriter {
-  static override readonly copiesUsers = false
-
   override async logInAdmins(): Promise<void> {
     // The run has tried the logins already, and each admin logs in when its turn comes.
   }

@@ -16,6 +16,7 @@ import {
   hasAllCredentials,
 } from '../../family/secrets/credentials.js'
 import type { HookName } from '../../family/settings/settings.js'
+import { affectsApplications, rulesOf } from '../model/change-rules.js'
 import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
 import { logInAgain, requireUnlocked } from './health-checks.js'
@@ -44,7 +45,7 @@ export async function renewCredentials(
   { family, kind }: Pick<StageRun, 'family' | 'kind'>,
   goals: readonly RegionGoal[],
 ): Promise<void> {
-  const isUrgent = kind.onlyRestoresService || goals.some(isStopped)
+  const isUrgent = rulesOf(kind).isEmergency || goals.some(isStopped)
   const stopsWorking = goals.some(
     (goal) => goal.stops && goal.clusters.length > 0 && !goal.wasRefusing && !isStopped(goal),
   )
@@ -54,7 +55,7 @@ export async function renewCredentials(
     const leftMs = await catchExpected(family.aws.renewCredentials(scope))
     if (leftMs instanceof LockstepError) {
       if (!isUrgent) throw leftMs
-    } else if (leftMs < MIN_CREDENTIALS_MS && stopsWorking && !kind.onlyRestoresService) {
+    } else if (leftMs < MIN_CREDENTIALS_MS && stopsWorking && !rulesOf(kind).isEmergency) {
       throw new LockstepError(
         'AWS_SIGN_IN_FAILED',
         new Message(
@@ -88,7 +89,7 @@ export async function stopApplications(
     }
     throwIfInterrupted(family.io.signal)
     // The hook may need a lost Region, for example to move the traffic there.
-    if (!kind.onlyRestoresService) throw error
+    if (!rulesOf(kind).isEmergency) throw error
     const message = `${error.text.headline}. The failover goes on without it.`
     family.io.report({ type: 'warning', message })
   }
@@ -116,7 +117,7 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
       clusters.length > 0 && hasAllCredentials(family.settings, credentials),
   )
   const toTry = testable.filter(
-    (goal) => kind.hasApplications && (stopped.includes(goal) || isBeingChanged(goal)),
+    (goal) => affectsApplications(kind) && (stopped.includes(goal) || isBeingChanged(goal)),
   )
   await inEachRegion(stage, toTry, { phase: 'login-again' }, (goal) => logInAgain(stage, goal))
   await inEachRegion(stage, testable, null, (goal) => confirmKeys(stage, goal))

@@ -33,6 +33,7 @@ import {
   mustStop,
   storedHistory,
 } from '../model/change-context.js'
+import { affectsApplications } from '../model/change-rules.js'
 import { inactiveToSet } from '../plan/inactive-user.js'
 import type { Plan, RegionPlan } from '../plan/plan.js'
 import type { RegionGoal } from './goal.js'
@@ -120,7 +121,7 @@ async function tryPublished(
 ): Promise<PublishedCredentials> {
   const { settings } = plan.family
   const { region, expected } = planned
-  if (!plan.kind.hasApplications) return { credentials: [], isAccepted: false, results: [] }
+  if (!affectsApplications(plan.kind)) return { credentials: [], isAccepted: false, results: [] }
   const published = publishedCredentials(settings, region)
   // Where nothing will be set, a login is only of use after a refusal, with `--retry`.
   if (expected.length === 0 && !isRefusing(conditionInChange(plan, planned)))
@@ -214,7 +215,7 @@ function goalOf(
     before,
     wasRefusing: published.results.some(({ accepted }) => accepted.length === 0),
     inactiveToSet: inactiveToSet(plan, kind, planned, credentials),
-    stops: kind.applicationsStop === 'everywhere' || (kind.hasApplications && losesService),
+    stops: kind.restartsAll || (affectsApplications(kind) && losesService),
     accepted: [...acceptedByWholeClusters(published), ...choice.confirmed],
     needsOnlyLogin: (target, credential) =>
       trusted.some(

@@ -16,8 +16,10 @@ import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import type { ChangeRequest, ChangeResult } from '../model/change.js'
 import type { GivenPasswords } from '../model/change-context.js'
 import { conditionInChange, mustStop } from '../model/change-context.js'
+import { rulesOf } from '../model/change-rules.js'
 import { expectedStages, type Plan } from '../plan/plan.js'
 import { bakeTimeOf, regionNames, requirePausable, stagesOf } from '../plan/stages.js'
+import { AdminWriter } from './admin-writer.js'
 import {
   confirmKeys,
   renewCredentials,
@@ -34,6 +36,7 @@ import {
   observationsOfRun,
   requireStillWorking,
 } from './health-checks.js'
+import { HsmWriter } from './hsm-writer.js'
 import { setInactiveUsers, shareKeys } from './keys.js'
 import { Leases } from './leases.js'
 import { Retries } from './retries.js'
@@ -122,7 +125,7 @@ async function prepare(
 
   // `buildGoals` tries the password that each Region's applications have, so that applications that
   // work needn't stop.
-  const retry = request.retry || (kind.retriesStoredOnce && 'stored-once')
+  const retry = request.retry || (rulesOf(kind).retriesStoredOnce && 'stored-once')
   const guard = new LoginGuard(family, sessions, retry, typedCredentials(given.current))
   const change = await buildGoals({ ...plan, guard }, given)
   const stages = stagesOf(plan, kind, change.goals)
@@ -131,7 +134,8 @@ async function prepare(
   for (const { region } of change.goals)
     requireChangeable(settings.members, region.clusters, request.skip)
 
-  const writer = new kind.Writer(family, stages.flat(), sessions, guard, leases, retries)
+  const Writer = rulesOf(kind).subject === 'admins' ? AdminWriter : HsmWriter
+  const writer = new Writer(family, stages.flat(), sessions, guard, leases, retries)
   await writer.logInAdmins(clustersOf(stages.flat()))
   await renewCredentials(plan, stages[0] ?? [])
   await leases.confirmForStage()
@@ -186,7 +190,7 @@ async function runStages(run: Run): Promise<void> {
       await bakeAndEnd(stage)
     }
     family.io.report({ type: 'stage-ended', undone: failure !== undefined })
-    if (failure && (!kind.onlyRestoresService || failure.code === 'INTERRUPTED')) throw failure
+    if (failure && (!rulesOf(kind).isEmergency || failure.code === 'INTERRUPTED')) throw failure
   }
   if (stages.length > 1) {
     throwIfInterrupted(family.io.signal)

@@ -52,9 +52,6 @@ type WriteFailure = Exclude<UtilityResult, { kind: 'done' }>
 
 /** Sets passwords on HSMs, and verifies each by a login. The methods throw `LockstepError`. */
 export class HsmWriter {
-  /** Whether this writer copies a user from a verified HSM, if the utility can. */
-  static readonly copiesUsers: boolean = true
-
   readonly #verifiedAt = new Map<HsmId, number>()
   readonly #approvedBy = new Map<TargetId, string[]>()
   readonly #sent = new Set<string>()

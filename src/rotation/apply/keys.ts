@@ -26,6 +26,7 @@ import {
 import { rulesOfLastDecision } from '../../family/state/decisions.js'
 import { isUnfinished, rollbackToSuggest } from '../../family/state/history.js'
 import { wasRefused } from '../../family/state/refusals.js'
+import { rulesOf } from '../model/change-rules.js'
 import type { InactiveUser } from '../plan/inactive-user.js'
 import type { RegionGoal } from './goal.js'
 import { inPhase, isBeingChanged, type StageRun } from './run.js'
@@ -73,7 +74,7 @@ async function setInactiveUser(
  */
 export async function shareKeys(stage: StageRun): Promise<void> {
   const { history, kind, goals } = stage
-  const isRotation = rulesOfLastDecision(history).needsSameKeys && !kind.onlyRestoresService
+  const isRotation = rulesOfLastDecision(history).needsSameKeys && !rulesOf(kind).isEmergency
   async function shareIn(goal: RegionGoal): Promise<void> {
     const isSwitching = !goal.credentials.some(({ user }) => credentialFor([user], goal.published))
     for (const cluster of goal.clusters) {

@@ -8,6 +8,7 @@ import {
 } from '../../family/regions/targets.js'
 import { isKnown } from '../../family/state/history.js'
 import { HsmFailure } from '../../hsm/api/hsm-client.js'
+import { affectsApplications } from '../model/change-rules.js'
 import { regionNames } from '../plan/stages.js'
 import { type RegionGoal, wasStopped } from './goal.js'
 import { KEEP_TRYING_MS, TRY_BRIEFLY_MS } from './retries.js'
@@ -30,7 +31,7 @@ export function setPasswords(
   return inPhase(stage, { phase: 'set' }, async () => {
     const failure = await catchExpected(setUntilVerified(stage, clusters, relist))
     if (failure === undefined) return
-    const isUrgent = kind.hasApplications && !family.io.signal.aborted
+    const isUrgent = affectsApplications(kind) && !family.io.signal.aborted
     const isUnanswered = leases.hasInFlightWrite || hasLostConnection(failure)
     if (!isUnanswered || !isUrgent) throw failure
 

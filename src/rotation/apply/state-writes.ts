@@ -21,6 +21,7 @@ import {
   pruneHistory,
 } from '../../family/state/history.js'
 import { forgetRefusal } from '../../family/state/refusals.js'
+import { affectsApplications, rulesOf } from '../model/change-rules.js'
 import type { InactiveUser } from '../plan/inactive-user.js'
 import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
@@ -76,7 +77,7 @@ export function recordInactive(
  * makes the next run restart the applications. Admins have no applications to restart.
  */
 export function recordPublish(stage: StageRun, goal: RegionGoal): Promise<void> {
-  const stopped = stage.kind.hasApplications
+  const stopped = affectsApplications(stage.kind)
   if (stopped) stage.retries.enable([goal.region.name])
   return updateEach(stage, [goal], (draft) => {
     draft.lastPublished = goal.generation.id
@@ -110,8 +111,9 @@ export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promis
     if (isPending(draft)) return
     draft.attempts = 0
 
-    // `admin-state` is never pruned, so it fills a secret's 64 KB after about 120 rotations.
-    if (!stage.kind.keepsAllGenerations) pruneHistory(draft)
+    // A cluster that is restored from a backup needs the admin's password of that day. So
+    // `admin-state` is never pruned, and fills a secret's 64 KB after about 120 rotations.
+    if (rulesOf(stage.kind).subject !== 'admins') pruneHistory(draft)
   })
 }
 

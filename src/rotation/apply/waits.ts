@@ -2,7 +2,7 @@ import { waitFor } from '../../core/io/wait.js'
 import type { Credential } from '../../core/model/password.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import type { Region } from '../../family/regions/region.js'
-import type { ChangeRules } from '../model/change-rules.js'
+import type { ChangeKind } from '../model/change-kind.js'
 import { earliestSafeWriteAt } from '../plan/in-flight-writes.js'
 
 /** The `what` of the wait for commands that got no answer, or that a killed run may have sent. */
@@ -10,7 +10,7 @@ export const IN_FLIGHT_WRITES = 'earlier commands that may still arrive'
 
 /** Waits until no earlier command can replace these passwords anymore. */
 export async function awaitInFlightWrites(
-  run: { readonly family: FamilyContext; readonly kind: ChangeRules },
+  run: { readonly family: FamilyContext; readonly kind: ChangeKind },
   toSet: readonly { region: Region; credentials: readonly Credential[] }[],
 ): Promise<void> {
   const { family } = run

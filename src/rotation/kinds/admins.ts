@@ -12,7 +12,6 @@ import {
   newGeneration,
   withGeneration,
 } from '../../family/state/history.js'
-import { AdminWriter } from '../apply/admin-writer.js'
 import type { ListedRegion } from '../model/change-context.js'
 import {
   type ChangeContext,
@@ -25,23 +24,12 @@ import {
   withOwnDecision,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
-import { USUAL_KIND } from './base.js'
+import { BASE_KIND } from './base.js'
 
 /** The kind of change that `rotateAdmins` runs. */
 export const ADMINS_KIND: ChangeKind = {
-  ...USUAL_KIND,
+  ...BASE_KIND,
   name: 'admins',
-  password: 'new',
-  hasApplications: false,
-  // Every Region must store the admins' existing passwords before the first password changes.
-  isStaged: false,
-  bakes: false,
-  skipsLost: false,
-  // An in-flight write could change the very admin whose old password this run relies on.
-  awaitsAllInFlightWrites: true,
-  // A cluster that is restored from a backup needs the admin's password of that day.
-  keepsAllGenerations: true,
-  Writer: AdminWriter,
   confirmCurrent,
   choose,
   notes: (context) =>

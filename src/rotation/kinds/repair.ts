@@ -37,7 +37,7 @@ import {
   wasTyped,
 } from '../model/current-passwords.js'
 import { stepForRefusedPassword, stepForUnknownPassword } from '../model/remedies.js'
-import { USUAL_KIND } from './base.js'
+import { BASE_KIND } from './base.js'
 
 export interface RepairOptions {
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
@@ -55,10 +55,8 @@ export function resumeKind(): ChangeKind {
 
 export function repairKind({ currentPasswords = [] }: RepairOptions = {}): ChangeKind {
   return {
-    ...USUAL_KIND,
+    ...BASE_KIND,
     name: 'repair',
-    password: 'stored',
-    setsInactiveUser: true,
     sources: (context) => ({ current: currentSources(context, currentPasswords), next: [] }),
     requireReady,
     confirmCurrent,
@@ -71,7 +69,7 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
   const plain = repairKind(options)
   return {
     ...plain,
-    applicationsStop: 'everywhere',
+    restartsAll: true,
     requireReady(context, given) {
       requireAfterChange(context)
       plain.requireReady(context, given)

@@ -25,14 +25,12 @@ import {
 import type { ChangeKind } from '../model/change-kind.js'
 import { allPublishedCredentials, requireNoDrift } from '../model/current-passwords.js'
 import { inputsOf, stepForRefusedPassword } from '../model/remedies.js'
-import { USUAL_KIND } from './base.js'
+import { BASE_KIND } from './base.js'
 
 export function rollbackKind(): ChangeKind {
   return {
-    ...USUAL_KIND,
+    ...BASE_KIND,
     name: 'rollback',
-    password: 'stored',
-    bakes: false,
     requireReady,
     choose,
     notes: notesOnRollback,

@@ -34,7 +34,7 @@ import {
   tryCurrentPassword,
 } from '../model/current-passwords.js'
 import { familyStep, stepForUnknownPassword } from '../model/remedies.js'
-import { USUAL_KIND } from './base.js'
+import { BASE_KIND } from './base.js'
 
 export interface RotationOptions {
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
@@ -44,11 +44,8 @@ export interface RotationOptions {
 
 export function rotationKind(options: RotationOptions = {}): ChangeKind {
   return {
-    ...USUAL_KIND,
+    ...BASE_KIND,
     name: 'rotate',
-    password: 'new',
-    // Otherwise, retrying a failed `rotate start` would generate yet another password.
-    refusesUnfinished: true,
     sources: (context) => sourcesOf(context, options),
     requireReady: requireOnePublishedUser,
     confirmCurrent,

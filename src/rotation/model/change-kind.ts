@@ -6,7 +6,6 @@ import type { RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
 import type { RepeatedChange } from '../../family/next-step/facts.js'
 import type { Finding } from '../../family/results/findings.js'
-import type { HsmWriter } from '../apply/hsm-writer.js'
 import type { ChangeKindName } from './change.js'
 import type {
   ChangeContext,
@@ -17,17 +16,16 @@ import type {
   ListedRegion,
   PasswordSources,
 } from './change-context.js'
-import type { ChangeRules } from './change-rules.js'
 import type { UnusableRegion } from './remedies.js'
 
 /**
- * A kind of change. `USUAL_KIND` has the answers that most kinds give. The methods are listed in the
- * order in which a run calls them.
+ * The behavior of a kind of change. `BASE_KIND` has the defaults, and `rulesOf` returns the fixed
+ * rules that go with its name. The methods are listed in the order in which a run calls them.
  */
-export interface ChangeKind extends ChangeRules {
+export interface ChangeKind {
   readonly name: ChangeKindName
-  /** Sets the passwords on the HSMs. */
-  readonly Writer: typeof HsmWriter
+  /** Whether the hooks run in every Region, even where the password works: `repair --restart`. */
+  readonly restartsAll: boolean
 
   /**
    * Returns where to read the passwords that a person gives. They're read once the plan is confirmed.

@@ -1,44 +1,115 @@
-/** The questions about a kind of change that have a fixed answer. */
-export interface ChangeRules {
+import type { ChangeKindName } from './change.js'
+
+/** The fixed rules by which the plan and `converge` treat a kind of change. */
+interface ChangeRules {
   /**
-   * What the plan calls the password: a `new` one, one that is `stored` or given as the current one,
-   * or the one that each Region has `published` to its applications.
+   * Whose passwords it changes. Applications may have to be stopped, and can lock their user by
+   * logging in with an old password. The admins set each other's password, and their state keeps
+   * every old one.
+   */
+  readonly subject: 'applications' | 'admins'
+  /**
+   * Which password it sets: a `new` one, one that is `stored` or given as the current one, or the
+   * one that each Region has `published` to its applications.
    */
   readonly password: 'new' | 'stored' | 'published'
   /**
-   * Whether applications use these passwords. If so, they may have to be stopped, and they can lock
-   * their user by logging in with an old password.
+   * Whether the Regions change one stage at a time, and whether `bake-time` follows each stage. The
+   * family's settings can still rule out stages, and `DECISION_RULES` the bake time.
    */
-  readonly hasApplications: boolean
-  /** Whether the Regions change one stage at a time, if the family's settings allow that. */
-  readonly isStaged: boolean
-  /** Whether it waits for `bake-time` after each stage, unless `DECISION_RULES` says otherwise. */
-  readonly bakes: boolean
+  readonly rollout: 'staged-with-bake' | 'staged' | 'all-at-once'
   /**
-   * In which Regions it stops the applications: in every one, where it replaces their password, or
-   * only where they don't work anyway, of which the plan needn't warn.
+   * Whether its only aim is to get applications running, with whichever password. Such a change:
+   * - stops only applications that don't work anyway, so its plan needn't warn of that.
+   * - takes another run's leases without `--take-over`, but never replaces a damaged state.
+   * - goes on despite a failed `before-change`, AWS credentials that end soon, or a key that can't
+   *   be shared.
+   * - counts a stage that was undone as a success.
    */
-  readonly applicationsStop: 'everywhere' | 'where-replaced' | 'where-broken'
-  /**
-   * Whether its only aim is that applications run, with whichever password. If so, a stage that was
-   * undone has succeeded, and it goes on despite a failed `before-change`, credentials that end
-   * soon, or a key that can't be shared.
-   */
-  readonly onlyRestoresService: boolean
-  /** With `alternate`, whether it also sets the other user on a cluster from a backup. */
-  readonly setsInactiveUser: boolean
-  /** Whether it leaves the lost Regions out by itself, if the family turns out to be failed over. */
-  readonly skipsLost: boolean
-  /** Whether a stored password that was refused gets one more try unasked. A failover makes that in its check. */
-  readonly retriesStoredOnce: boolean
-  /** Whether it takes another run's leases without `--take-over` or a question. */
-  readonly takesLeases: boolean
-  /** Whether `--take-over` lets it replace a damaged state. */
-  readonly replacesDamagedState: boolean
+  readonly isEmergency: boolean
   /** Whether it needs `--take-over` to begin while an earlier change is unfinished. */
   readonly refusesUnfinished: boolean
-  /** Whether it waits even for an earlier run's commands that would set the same passwords. */
-  readonly awaitsAllInFlightWrites: boolean
-  /** Whether the state keeps every old password, instead of dropping the oldest. */
-  readonly keepsAllGenerations: boolean
+  /** Whether it leaves the lost Regions out by itself, if the family is failed over. */
+  readonly skipsLost: boolean
+  /** With `alternate`, whether it also sets the inactive user on a cluster from a backup. */
+  readonly setsInactiveUser: boolean
+  /** Whether a stored password that was refused gets one more try, even without `--retry`. */
+  readonly retriesStoredOnce: boolean
+}
+
+const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
+  rotate: {
+    subject: 'applications',
+    password: 'new',
+    rollout: 'staged-with-bake',
+    isEmergency: false,
+    // Otherwise, retrying a failed `rotate start` would generate yet another password.
+    refusesUnfinished: true,
+    skipsLost: true,
+    setsInactiveUser: false,
+    retriesStoredOnce: false,
+  },
+  repair: {
+    subject: 'applications',
+    password: 'stored',
+    rollout: 'staged-with-bake',
+    isEmergency: false,
+    refusesUnfinished: false,
+    skipsLost: true,
+    setsInactiveUser: true,
+    retriesStoredOnce: false,
+  },
+  rollback: {
+    subject: 'applications',
+    password: 'stored',
+    rollout: 'staged',
+    isEmergency: false,
+    refusesUnfinished: false,
+    skipsLost: true,
+    setsInactiveUser: false,
+    retriesStoredOnce: false,
+  },
+  failover: {
+    subject: 'applications',
+    password: 'published',
+    // Its Regions are down already, so none has to wait for another.
+    rollout: 'all-at-once',
+    isEmergency: true,
+    refusesUnfinished: false,
+    skipsLost: false,
+    setsInactiveUser: true,
+    // The failover's check has made that try already.
+    retriesStoredOnce: false,
+  },
+  failback: {
+    subject: 'applications',
+    password: 'stored',
+    rollout: 'staged-with-bake',
+    isEmergency: false,
+    refusesUnfinished: false,
+    skipsLost: false,
+    setsInactiveUser: true,
+    retriesStoredOnce: true,
+  },
+  admins: {
+    subject: 'admins',
+    password: 'new',
+    // Every Region must store the admins' existing passwords before the first password changes.
+    rollout: 'all-at-once',
+    isEmergency: false,
+    refusesUnfinished: false,
+    skipsLost: false,
+    setsInactiveUser: false,
+    retriesStoredOnce: false,
+  },
+}
+
+/** Returns a kind's row of `CHANGE_RULES`. */
+export function rulesOf(kind: { readonly name: ChangeKindName }): ChangeRules {
+  return CHANGE_RULES[kind.name]
+}
+
+/** Tells whether applications log in with the passwords that a kind of change sets. */
+export function affectsApplications(kind: { readonly name: ChangeKindName }): boolean {
+  return rulesOf(kind).subject === 'applications'
 }

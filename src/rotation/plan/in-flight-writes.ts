@@ -7,7 +7,8 @@ import type { FamilyContext } from '../../family/context/family.js'
 import { credentialsOf, includesCredentials } from '../../family/secrets/credentials.js'
 import { type RegionState, unlessExpired } from '../../family/state/document.js'
 import { generationById } from '../../family/state/history.js'
-import type { ChangeRules } from '../model/change-rules.js'
+import type { ChangeKind } from '../model/change-kind.js'
+import { rulesOf } from '../model/change-rules.js'
 
 /**
  * Added to the response timeout. It covers the age of a lease's confirmation (5 s), a stale read
@@ -55,13 +56,14 @@ export function inFlightOnTaking(
  * this run sets nothing there.
  */
 export function earliestSafeWriteAt(
-  { family, kind }: { readonly family: FamilyContext; readonly kind: ChangeRules },
+  { family, kind }: { readonly family: FamilyContext; readonly kind: ChangeKind },
   state: RegionState,
   credentials: readonly Credential[],
 ): number {
   if (state.inFlight === null || credentials.length === 0) return 0
   const late = credentialsOf(family.settings, generationById(state, state.inFlight.generation))
+  // For the admins, any such write could change the very admin whose old password this run uses.
   const isHarmless =
-    late.length > 0 && includesCredentials(credentials, late) && !kind.awaitsAllInFlightWrites
+    late.length > 0 && includesCredentials(credentials, late) && rulesOf(kind).subject !== 'admins'
   return isHarmless ? 0 : Date.parse(state.inFlight.until)
 }

@@ -8,7 +8,8 @@ import { credentialFor, credentialsOf } from '../../family/secrets/credentials.j
 import { userRecord } from '../../family/state/document.js'
 import { generationById } from '../../family/state/history.js'
 import { type ChangeContext, type ListedRegion, storedHistory } from '../model/change-context.js'
-import type { ChangeRules } from '../model/change-rules.js'
+import type { ChangeKind } from '../model/change-kind.js'
+import { rulesOf } from '../model/change-rules.js'
 
 /** A password to set on one cluster, for the alternating user that applications don't get. */
 export interface InactiveUser {
@@ -26,12 +27,12 @@ export interface InactiveUser {
  */
 export function inactiveToSet(
   context: ChangeContext,
-  kind: ChangeRules,
+  kind: ChangeKind,
   { region, clusters }: ListedRegion,
   active: readonly Credential[],
 ): InactiveUser[] {
   const { settings } = context.family
-  if (!settings.alternate || !kind.setsInactiveUser) return []
+  if (!settings.alternate || !rulesOf(kind).setsInactiveUser) return []
   const history = storedHistory(context)
   const credential = history.decisions
     .flatMap(({ generation }) => credentialsOf(settings, generationById(history, generation)))

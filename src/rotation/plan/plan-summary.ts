@@ -32,6 +32,7 @@ import { canSyncUser } from '../../hsm/users/copy-rules.js'
 import { lacksUser } from '../../hsm/users/listed-users.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../model/change.js'
 import { conditionInChange, storedHistory } from '../model/change-context.js'
+import { affectsApplications, rulesOf } from '../model/change-rules.js'
 import { earliestSafeWriteAt } from './in-flight-writes.js'
 import { inactiveToSet } from './inactive-user.js'
 import {
@@ -58,7 +59,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
   return {
     family: settings.name,
     kind: kind.name,
-    hasApplications: kind.hasApplications,
+    hasApplications: affectsApplications(kind),
     storedIn: `${settings.state.kind}:${settings.state.value}`,
     simulated: first !== undefined && (await family.aws.isSimulated(family.scopeOf(first.name))),
     by: plan.caller,
@@ -67,7 +68,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     users: [...new Set([...users, ...inactive.map((one) => one.credential.user)].map(formatUser))],
     password: passwordToSet(plan),
     finishes: unfinishedChangeKind(plan, stages.flat()),
-    setsKnownPassword: blocker === null && kind.password !== 'new',
+    setsKnownPassword: blocker === null && rulesOf(kind).password !== 'new',
     maySet: blocker === null && credentials.length > 0,
     regions: settings.regions.map((name) => summarizePlannedRegion(plan, name)),
     stages: stages.map((stage) =>
@@ -79,7 +80,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
       Boolean(kind.rejoin?.copiesKeys) && capabilitiesOf(plan.sessions.client.utility).listsKeys,
     bakeTimeMs: bakeTimeOf(settings, kind, plan.choice.history),
     pauseBefore: request.pauseBefore ?? null,
-    restartsAll: kind.applicationsStop === 'everywhere',
+    restartsAll: kind.restartsAll,
     notes: blocker ? [] : notesOn(plan, stages.flat()),
     wait: blocker ? null : describeWait(plan),
     takesOver: holdersOf(plan, liveLease),
@@ -111,8 +112,9 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
 }
 
 function passwordToSet({ kind, allRegions, choice, sources }: Plan): PlanSummary['password'] {
-  if (kind.password === 'new' && sources.next.length === 0) return 'generated'
-  if (kind.password !== 'stored') return kind.password
+  const { password } = rulesOf(kind)
+  if (password === 'new' && sources.next.length === 0) return 'generated'
+  if (password !== 'stored') return password
   const [chosen] = choice.byRegion.values()
   const regions = readableRegions(allRegions)
   const history = historyOf(regions)
@@ -179,7 +181,7 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
   if (!copyReplacesPassword) return [setPassword]
   const isKept = includesCredentials(publishedCredentials(settings, region), expected)
   if (isKept && !isStopped(planned)) return [`${setPassword} where needed`]
-  if (hasQuorum(planned) || !plan.kind.Writer.copiesUsers) return [setPassword]
+  if (hasQuorum(planned) || rulesOf(plan.kind).subject === 'admins') return [setPassword]
   if (!isFirst) return [copyUser]
   return listings.length > 1 ? [setPassword, copyUser] : [setPassword]
 }

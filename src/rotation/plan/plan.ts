@@ -59,6 +59,7 @@ import {
   storedHistory,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
+import { affectsApplications, rulesOf } from '../model/change-rules.js'
 import { usersInUse } from '../model/current-passwords.js'
 import { familyStep } from '../model/remedies.js'
 import { inFlightOnTaking } from './in-flight-writes.js'
@@ -160,14 +161,14 @@ export function expectedStages(plan: Plan): RegionPlan[][] {
 export function stopsApplications(input: PlanInput, planned: RegionPlan): boolean {
   const { family, kind } = input
   const { settings } = family
-  if (kind.applicationsStop === 'everywhere' && settings.hooks['before-change']) return true
+  if (kind.restartsAll && settings.hooks['before-change']) return true
   const published = publishedCredentials(settings, planned.region)
-  return kind.hasApplications && mustStop(input, planned, published, planned.expected)
+  return affectsApplications(kind) && mustStop(input, planned, published, planned.expected)
 }
 
 /** Returns those of these Regions whose applications work now, and would be stopped. */
 export function workingToStop(input: PlanInput, regions: readonly RegionPlan[]): RegionName[] {
-  if (input.kind.applicationsStop === 'where-broken') return []
+  if (rulesOf(input.kind).isEmergency) return []
   const running = regions.filter(
     (one) => one.clusters.length > 0 && !CONDITIONS[conditionInChange(input, one)].isDown,
   )
@@ -217,7 +218,8 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
   const { family, kind, request } = draft
   const { settings } = family
   const damage = family.states.damageError(region.state)
-  if (damage && !(request.takeOver && kind.replacesDamagedState)) throw damage
+  // A failover stores passwords only where it sets them, so a replaced state would stay empty.
+  if (damage && (!request.takeOver || rulesOf(kind).isEmergency)) throw damage
   if (!request.takeOver) requireNotInUse(draft, region)
 
   const listed = unexamined(draft, region)
@@ -246,8 +248,8 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
 function requireNotInUse(draft: Draft, { state }: Region): void {
   const { family, request, kind } = draft
   const lease = liveLease(state.document, family.clock.now())
-  const mustFinish = isUnfinished(state.document) && kind.refusesUnfinished
-  if (lease && !request.isInteractive && !kind.takesLeases) {
+  const mustFinish = isUnfinished(state.document) && rulesOf(kind).refusesUnfinished
+  if (lease && !request.isInteractive && !rulesOf(kind).isEmergency) {
     const wait = 'Wait until that run has ended.'
     const takeOver = rerunStep(family.io, `${wait} If it was killed, take over from it`, {
       'take-over': true,
@@ -302,7 +304,7 @@ async function planCluster(
 /** Throws a blocker that concerns the whole family rather than one Region. */
 async function requireFamilyReady(plan: Plan): Promise<void> {
   const { family, kind, regions } = plan
-  if (kind.onlyRestoresService) return kind.requireReady(plan, plan.placeholders)
+  if (rulesOf(kind).isEmergency) return kind.requireReady(plan, plan.placeholders)
   if (regions.every(({ clusters }) => clusters.length === 0))
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
@@ -311,7 +313,7 @@ async function requireFamilyReady(plan: Plan): Promise<void> {
   await family.hooks.requireValidSyntax()
   requireNoPromptInHook(family.settings)
   kind.requireReady(plan, plan.placeholders)
-  if (kind.hasApplications) requireUsersExist(plan)
+  if (affectsApplications(kind)) requireUsersExist(plan)
 }
 
 /** Throws if `after-change` can't work. Otherwise that would show only once applications are stopped. */

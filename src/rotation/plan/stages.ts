@@ -11,7 +11,7 @@ import type { ChangeRequest } from '../model/change.js'
 import type { ChangeScope, ListedRegion } from '../model/change-context.js'
 import { conditionInChange } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
-import type { ChangeRules } from '../model/change-rules.js'
+import { rulesOf } from '../model/change-rules.js'
 
 /**
  * Divides the Regions of a change into stages, which are groups that change together, and orders
@@ -23,7 +23,7 @@ import type { ChangeRules } from '../model/change-rules.js'
  */
 export function stagesOf<T extends ListedRegion>(
   scope: ChangeScope,
-  { isStaged, rejoin }: Pick<ChangeKind, 'isStaged' | 'rejoin'>,
+  kind: ChangeKind,
   regions: readonly T[],
 ): T[][] {
   function isUrgent(listed: T): boolean {
@@ -34,12 +34,13 @@ export function stagesOf<T extends ListedRegion>(
 
   const { settings } = scope.family
   if (regions.length === 0) return []
-  const returning = regions.filter(({ region }) => rejoin?.returning.includes(region.name))
+  const returning = regions.filter(({ region }) => kind.rejoin?.returning.includes(region.name))
   const others = regions.filter((one) => !returning.includes(one))
-  if (!isStaged || !hasStages(settings)) return [[...others, ...returning]]
+  if (rulesOf(kind).rollout === 'all-at-once' || !hasStages(settings))
+    return [[...others, ...returning]]
   if (returning.length > 0) {
     const isDown = (one: T) => hasNoLogin(scope, one)
-    const inUsualOrder = (some: T[]) => stagesOf(scope, { isStaged, rejoin: null }, some)
+    const inUsualOrder = (some: T[]) => stagesOf(scope, { ...kind, rejoin: null }, some)
     return [
       ...inUsualOrder(others.filter(isDown)),
       returning.filter(isDown),
@@ -114,6 +115,7 @@ function usualStages<T extends ListedRegion>(
 }
 
 /** Returns how many milliseconds a change waits after a stage, given the history that it has chosen. */
-export function bakeTimeOf(settings: FamilySettings, kind: ChangeRules, history: History): number {
-  return kind.bakes && rulesOfLastDecision(history).bakes ? settings.bakeTimeMs : 0
+export function bakeTimeOf(settings: FamilySettings, kind: ChangeKind, history: History): number {
+  const bakes = rulesOf(kind).rollout === 'staged-with-bake' && rulesOfLastDecision(history).bakes
+  return bakes ? settings.bakeTimeMs : 0
 }
