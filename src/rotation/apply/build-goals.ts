@@ -30,10 +30,11 @@ import {
   conditionInChange,
   type DesiredPasswords,
   type GivenPasswords,
-  mustStop,
+  losesService,
   storedHistory,
 } from '../model/change-context.js'
 import { affectsApplications } from '../model/change-rules.js'
+import { chooseDowntime } from '../model/downtime.js'
 import { inactiveToSet } from '../plan/inactive-user.js'
 import type { Plan, RegionPlan } from '../plan/plan.js'
 import type { RegionGoal } from './goal.js'
@@ -197,8 +198,11 @@ function goalOf(
   const delivered = publishedCredentials(settings, region)
   const tried = published.isAccepted ? { ...planned, probe: 'accepted' as const } : planned
   const mayHaveAnother = delivered.length > 0 || !published.isAccepted
-  const needsDelivery = mayHaveAnother && mustStop(plan, tried, delivered, credentials)
-  const losesService = needsDelivery || mustStop(plan, tried, published.credentials, credentials)
+  const needsDelivery = mayHaveAnother && losesService(plan, tried, delivered, credentials)
+  const downtime = chooseDowntime(kind, {
+    losesService: needsDelivery || losesService(plan, tried, published.credentials, credentials),
+    hasStopHook: Boolean(settings.hooks['before-change']),
+  })
   // A login can replace a write only if the utility addresses single HSMs. A login on a whole
   // cluster doesn't show that each of its HSMs has the password.
   const trusted =
@@ -215,7 +219,7 @@ function goalOf(
     before,
     wasRefusing: published.results.some(({ accepted }) => accepted.length === 0),
     inactiveToSet: inactiveToSet(plan, kind, planned, credentials),
-    stops: kind.restartsAll || (affectsApplications(kind) && losesService),
+    stops: downtime !== 'none',
     accepted: [...acceptedByWholeClusters(published), ...choice.confirmed],
     needsOnlyLogin: (target, credential) =>
       trusted.some(

@@ -15,7 +15,7 @@ import { mergeFindings } from '../../family/results/findings.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import type { ChangeRequest, ChangeResult } from '../model/change.js'
 import type { GivenPasswords } from '../model/change-context.js'
-import { conditionInChange, mustStop } from '../model/change-context.js'
+import { conditionInChange, losesService } from '../model/change-context.js'
 import { rulesOf } from '../model/change-rules.js'
 import { expectedStages, type Plan } from '../plan/plan.js'
 import { bakeTimeOf, regionNames, requirePausable, stagesOf } from '../plan/stages.js'
@@ -288,7 +288,7 @@ async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<vo
   const running = stage.goals.filter(
     (goal) =>
       conditionInChange(stage, goal, goal.published) === 'degraded' &&
-      !mustStop(stage, goal, goal.published, goal.credentials),
+      !losesService(stage, goal, goal.published, goal.credentials),
   )
   const isBlocked =
     hasCode(failure, 'USER_LOGGED_IN', 'WRITE_FAILED') && !stage.leases.hasInFlightWrite

@@ -140,7 +140,7 @@ export function conditionInChange(
  * `alternate`, we have to trust the secret or `--current-password` about which user they have. If
  * they really use the other one, they must stop although this returns false.
  */
-export function mustStop(
+export function losesService(
   scope: ChangeScope,
   listed: ListedRegion,
   current: readonly Credential[],

@@ -54,13 +54,14 @@ import {
   conditionInChange,
   type DesiredPasswords,
   type GivenPasswords,
-  mustStop,
+  losesService,
   type PasswordSources,
   storedHistory,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import { affectsApplications, rulesOf } from '../model/change-rules.js'
 import { usersInUse } from '../model/current-passwords.js'
+import { chooseDowntime } from '../model/downtime.js'
 import { familyStep } from '../model/remedies.js'
 import { inFlightOnTaking } from './in-flight-writes.js'
 import { regionNames, requirePausable, stagesOf } from './stages.js'
@@ -161,9 +162,12 @@ export function expectedStages(plan: Plan): RegionPlan[][] {
 export function stopsApplications(input: PlanInput, planned: RegionPlan): boolean {
   const { family, kind } = input
   const { settings } = family
-  if (kind.restartsAll && settings.hooks['before-change']) return true
   const published = publishedCredentials(settings, planned.region)
-  return affectsApplications(kind) && mustStop(input, planned, published, planned.expected)
+  const downtime = chooseDowntime(kind, {
+    losesService: losesService(input, planned, published, planned.expected),
+    hasStopHook: Boolean(settings.hooks['before-change']),
+  })
+  return downtime === 'stop'
 }
 
 /** Returns those of these Regions whose applications work now, and would be stopped. */
