@@ -3,6 +3,7 @@ import { AwsSecret } from '../aws/secret.js'
 import { Message } from '../core/errors/errors.js'
 import { historyOf, nameOfDesired, type Region } from '../family/regions/region.js'
 import { regionStatus } from '../family/regions/status.js'
+import { describeOutsideReplicas } from '../family/secrets/published-secret.js'
 import { type PasswordSource, parseSecretSource } from '../family/settings/password-source.js'
 import { settingsIn } from '../family/settings/settings.js'
 import { describeStateSecret } from '../family/state/secrets-manager-backend.js'
@@ -23,8 +24,8 @@ export async function checkSecrets(
     const error = published.findSetupError(family.settings, regions)
     if (error) findings.addError(error)
     await findings.tryOrAdd(() => published.requireNoLeftovers(), 'note')
-    const replicaNote = published.describeOutsideReplicas(family.settings)
-    if (replicaNote) findings.note('NOT_CHECKED', replicaNote)
+    const replicas = published.outsideReplicas(family.settings)
+    if (replicas) findings.note('NOT_CHECKED', describeOutsideReplicas(replicas))
   }
 
   for (const scope of settingsIn(family.settings, name))

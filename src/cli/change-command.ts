@@ -19,6 +19,7 @@ import { changeView } from './views/change-result.js'
 import type { ResultView } from './views/command-result.js'
 import { failureNotice, renderResults, resultNotice } from './views/command-result.js'
 import { renderPlans } from './views/plan.js'
+import { changeJson } from './views/plan-notes.js'
 import { planHeadline, questionAbout, startAction } from './views/plan-wording.js'
 
 /**
@@ -45,16 +46,16 @@ export abstract class ChangeCommand extends FamilyCommand {
     return this.#recorder
   }
 
-  /** Runs a change for one family, from its plan to the final screen. */
+  /** Runs a change for one family, from its plan to the final screen, and returns its JSON. */
   protected async change(
     name: string | undefined,
     flags: ChangeFlags,
     run: (family: FamilyContext, request: ChangeRequest) => Promise<ChangeResult>,
-  ): Promise<ChangeResult> {
+  ): Promise<object> {
     const { families, request } = await this.prepareChange(name, flags)
     const result = await families.single((family, skip) => run(family, { ...request, skip }))
     await this.finish([result], changeView())
-    return result
+    return changeJson(result)
   }
 
   /** Opens every family with `--all`, and otherwise the named family, or the only one. */

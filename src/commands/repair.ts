@@ -2,7 +2,6 @@ import { Flags } from '@oclif/core'
 import { ChangeCommand } from '../cli/change-command.js'
 import { changeFlags, currentPasswordFlag, familyArg } from '../cli/flags.js'
 import { rehearsalKind, repairKind } from '../rotation/kinds/repair.js'
-import type { ChangeResult } from '../rotation/model/change.js'
 import { runChange } from '../rotation/run-change.js'
 
 /** Runs `lockstep repair`, which with `--restart` is a rehearsal of the hooks. */
@@ -24,7 +23,7 @@ export default class Repair extends ChangeCommand {
     ...changeFlags,
   }
 
-  async run(): Promise<ChangeResult> {
+  async run(): Promise<object> {
     const { args, flags } = await this.parse(Repair)
     const { restart, 'current-password': currentPasswords } = flags
     const kind = restart ? rehearsalKind({ currentPasswords }) : repairKind({ currentPasswords })

@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
+import { describeNotes } from '../../src/cli/views/plan-notes.js'
 import type { HsmUserRef } from '../../src/core/model/hsm-user.js'
 import type { Credential } from '../../src/core/model/password.js'
 import { Secret } from '../../src/core/text/secret.js'
@@ -197,7 +198,9 @@ describe('a rotation', () => {
     const world = new World(withClone({}))
     world.hsms.deleteUser(USER, world.hsms.in(EU)[1]?.hsmId)
     await world.change('rotate')
-    expect(world.plans[0]?.notes).toContainEqual(expect.stringContaining(`create ${USER} on ${B}`))
+    expect(describeNotes(world.plans[0]?.notes ?? [])).toContainEqual(
+      expect.stringContaining(`create ${USER} on ${B}`),
+    )
     expect(workingRegions(world)).toEqual([US, EU])
   })
 
@@ -231,7 +234,9 @@ describe('a replica', () => {
     const AddReplicaRegions = [{ Region: 'eu-north-1' }]
     world.cloud.send(US, 'ReplicateSecretToRegions', { SecretId, AddReplicaRegions })
     await world.change('rotate')
-    expect(world.plans[0]?.notes).toContainEqual(expect.stringContaining('eu-north-1'))
+    expect(describeNotes(world.plans[0]?.notes ?? [])).toContainEqual(
+      expect.stringContaining('eu-north-1'),
+    )
     expect(
       world.published('eu-north-1').map(({ password }) => world.hsms.accept(USER, password)),
     ).toEqual([true])
@@ -597,7 +602,7 @@ describe('a rollback', () => {
 
   test('needs --current-password in a first rotation without a secret', async () => {
     const worldWithoutFlag = await rotatedWorld({ secrets: 'none' })
-    expect(worldWithoutFlag.plans[0]?.notes).toContainEqual(
+    expect(describeNotes(worldWithoutFlag.plans[0]?.notes ?? [])).toContainEqual(
       expect.stringContaining('able to roll back'),
     )
     expect((await errorOf(worldWithoutFlag.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
@@ -802,7 +807,9 @@ describe('with alternate', () => {
       const shares = world.hsms.all.map(({ hsm }) => [...hsm.keys.values()].at(-2)?.sharedWith)
       expect(shares).toEqual(world.hsms.all.map(() => [next]))
     }
-    expect(world.plans.at(-1)?.notes).toContainEqual(expect.stringContaining('shares its keys'))
+    expect(describeNotes(world.plans.at(-1)?.notes ?? [])).toContainEqual(
+      expect.stringContaining('shares its keys'),
+    )
   })
 
   test("a key of a third user stops the stage, so the inactive user isn't published", async () => {

@@ -21,6 +21,7 @@ import {
 import { joinText, paint, timeText } from '../render/style.js'
 import { listProblems } from './findings.js'
 import { shortCallerName } from './history.js'
+import { describeNotes, describePlannedWait } from './plan-notes.js'
 import {
   actionOf,
   jointHeadline,
@@ -204,8 +205,8 @@ function warningsOn(plan: PlanSummary): Marked[] {
   )
   if (blocker) return blockers.map(({ text }) => problem('failed', text.headline))
   return warnings(
-    ...notes,
-    wait,
+    ...describeNotes(notes),
+    wait && describePlannedWait(wait),
     ...takesOver.map((holder) => `This takes over from ${holder}, which may still be running`),
     (takesOver.length > 0 || (killedRuns.length > 0 && plan.stages.length > 0)) &&
       hooks.includes('before-change') &&

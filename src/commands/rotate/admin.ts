@@ -1,6 +1,5 @@
 import { ChangeCommand } from '../../cli/change-command.js'
 import { changeFlags, familyArg, reasonFlag } from '../../cli/flags.js'
-import type { ChangeResult } from '../../rotation/model/change.js'
 import { rotateAdmins } from '../../rotation/rotate-admins.js'
 
 const { skip: _skip, ...flagsWithoutSkip } = changeFlags
@@ -17,7 +16,7 @@ export default class RotateAdmin extends ChangeCommand {
   static override args = { family: familyArg }
   static override flags = { ...flagsWithoutSkip, reason: reasonFlag }
 
-  async run(): Promise<ChangeResult> {
+  async run(): Promise<object> {
     const { args, flags } = await this.parse(RotateAdmin)
     return this.change(args.family, flags, rotateAdmins)
   }

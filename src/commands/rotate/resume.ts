@@ -2,9 +2,8 @@ import { Flags } from '@oclif/core'
 import { ChangeCommand } from '../../cli/change-command.js'
 import { changeFlags, familyArg, pauseBeforeFlag } from '../../cli/flags.js'
 import { changeView } from '../../cli/views/change-result.js'
-import type { CommandResult } from '../../family/results/command-result.js'
+import { changeJson } from '../../cli/views/plan-notes.js'
 import { resumeKind } from '../../rotation/kinds/repair.js'
-import type { ChangeResult } from '../../rotation/model/change.js'
 import { resumeAll } from '../../rotation/rotate-all.js'
 import { runChange } from '../../rotation/run-change.js'
 
@@ -28,7 +27,7 @@ export default class RotateResume extends ChangeCommand {
     ...changeFlags,
   }
 
-  async run(): Promise<ChangeResult | { families: CommandResult[] }> {
+  async run(): Promise<object> {
     const { args, flags } = await this.parse(RotateResume)
     if (!flags.all)
       return this.change(args.family, flags, (family, request) =>
@@ -41,6 +40,6 @@ export default class RotateResume extends ChangeCommand {
       onEnd: (result) => this.notify(result, changeView()),
     })
     await this.finish(results, changeView('Resumed'))
-    return { families: results }
+    return { families: results.map(changeJson) }
   }
 }

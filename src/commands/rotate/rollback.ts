@@ -1,7 +1,6 @@
 import { ChangeCommand } from '../../cli/change-command.js'
 import { changeFlags, familyArg, reasonFlag } from '../../cli/flags.js'
 import { rollbackKind } from '../../rotation/kinds/rollback.js'
-import type { ChangeResult } from '../../rotation/model/change.js'
 import { runChange } from '../../rotation/run-change.js'
 
 /** Runs `lockstep rotate rollback`, which gives one family its previous password again. */
@@ -12,7 +11,7 @@ export default class RotateRollback extends ChangeCommand {
   static override args = { family: familyArg }
   static override flags = { ...changeFlags, reason: reasonFlag }
 
-  async run(): Promise<ChangeResult> {
+  async run(): Promise<object> {
     const { args, flags } = await this.parse(RotateRollback)
     return this.change(args.family, flags, (family, request) =>
       runChange(family, rollbackKind(), request),

@@ -10,12 +10,11 @@ import {
 } from '../../cli/flags.js'
 import { hasTerminal } from '../../cli/terminal/prompts.js'
 import { changeView } from '../../cli/views/change-result.js'
+import { changeJson } from '../../cli/views/plan-notes.js'
 import type { FlagValues } from '../../core/errors/command.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import type { RerunResult } from '../../core/io/io.js'
-import type { CommandResult } from '../../family/results/command-result.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
-import type { ChangeResult } from '../../rotation/model/change.js'
 import { rotateAll } from '../../rotation/rotate-all.js'
 import { runChange } from '../../rotation/run-change.js'
 import { rotateIfDue } from '../../rotation/schedule.js'
@@ -68,7 +67,7 @@ export default class RotateStart extends ChangeCommand {
 
   #flags: StartFlags | undefined
 
-  async run(): Promise<ChangeResult | { families: CommandResult[] }> {
+  async run(): Promise<object> {
     const { args, flags } = await this.parse(RotateStart)
     this.#flags = flags
     if (flags.all) return this.#rotateAll(args.family, flags)
@@ -91,10 +90,7 @@ export default class RotateStart extends ChangeCommand {
     return all ? { type: 'hidden' } : super.rerun(added)
   }
 
-  async #rotateAll(
-    name: string | undefined,
-    flags: StartFlags,
-  ): Promise<{ families: CommandResult[] }> {
+  async #rotateAll(name: string | undefined, flags: StartFlags): Promise<object> {
     // Otherwise a job that lacks --yes would seem to work when it's set up, and fail on the day on
     // which it's due.
     if (flags.due && !flags.yes && !flags['dry-run'])
@@ -107,6 +103,6 @@ export default class RotateStart extends ChangeCommand {
       onEnd: (result) => this.notify(result, changeView()),
     })
     await this.finish(results, changeView())
-    return { families: results }
+    return { families: results.map(changeJson) }
   }
 }

@@ -233,15 +233,15 @@ export class PublishedSecret {
   }
 
   /**
-   * Returns a sentence that names the Regions outside the family to which AWS replicates this
-   * secret, or null if there are none.
+   * Returns the Regions outside the family to which AWS replicates this secret, or null if there
+   * are none.
    */
-  describeOutsideReplicas({ regions }: FamilySettings): string | null {
+  outsideReplicas({ regions }: FamilySettings): OutsideReplicas | null {
     const outside = this.description.replicas
       .map(({ region }) => region)
       .filter((region) => !regions.includes(region as RegionName))
     if (outside.length === 0) return null
-    return `AWS copies ${this.secret.label} to ${formatList(outside)}, so applications there get each new password too`
+    return { label: this.secret.label, regions: outside }
   }
 
   #update(next: Credential): ReturnType<SecretFormat['update']> {
@@ -251,4 +251,15 @@ export class PublishedSecret {
       next,
     })
   }
+}
+
+/** A secret's label, and the Regions outside its family to which AWS replicates it. */
+export interface OutsideReplicas {
+  readonly label: string
+  readonly regions: readonly string[]
+}
+
+/** Says what such replicas mean for applications, as a sentence without its period. */
+export function describeOutsideReplicas({ label, regions }: OutsideReplicas): string {
+  return `AWS copies ${label} to ${formatList(regions)}, so applications there get each new password too`
 }

@@ -34,8 +34,8 @@ export const ADMINS_KIND: ChangeKind = {
   choose,
   notes: (context) =>
     unfinishedGeneration(context)
-      ? ['This finishes an earlier run, with the passwords that it has generated.']
-      : ['There is no rollback. If it stops, run it again.'],
+      ? [{ type: 'finishes-admin-rotation' }]
+      : [{ type: 'no-admin-rollback' }],
   // It can't skip anything.
   remedyForUnusableRegion: () => null,
 }

@@ -45,11 +45,12 @@ export interface RepairOptions {
 
 /** A resume is a repair. But a person who has lost their terminal must learn that its change has ended. */
 export function resumeKind(): ChangeKind {
-  const note = 'No change is unfinished, so this is only a repair'
   return {
     ...repairKind(),
     notes: ({ regions }) =>
-      regions.some(({ region }) => isUnfinished(region.state.document)) ? [] : [note],
+      regions.some(({ region }) => isUnfinished(region.state.document))
+        ? []
+        : [{ type: 'nothing-to-resume' }],
   }
 }
 

@@ -2,7 +2,6 @@
 
 import { LockstepError } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
-import { formatMinute } from '../../core/text/format.js'
 import { adviseTypingCurrent } from '../../family/next-step/change-advice.js'
 import { toStep } from '../../family/next-step/to-step.js'
 import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
@@ -24,6 +23,7 @@ import {
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import { allPublishedCredentials, requireNoDrift } from '../model/current-passwords.js'
+import type { PlanNote } from '../model/plan-note.js'
 import { inputsOf, stepForRefusedPassword } from '../model/remedies.js'
 import { BASE_KIND } from './base.js'
 
@@ -73,15 +73,12 @@ function choose(context: ChangeContext): DesiredPasswords {
 }
 
 /** Says which rotation is undone, since a person may have pasted this command without knowing that. */
-function notesOnRollback(context: ChangeContext): string[] {
+function notesOnRollback(context: ChangeContext): PlanNote[] {
   const isUnderWay = context.regions.some(({ region }) => isUnfinished(region.state.document))
   const history = storedHistory(context)
   const rotation = lastRotation(history)
   if (rotation === undefined) return []
   if (!isUnderWay && rotation.previous === desiredGeneration(history)?.id)
-    return [
-      'You have already rolled back. This sets the same password again, and goes no further back.',
-    ]
-  const undone = `This undoes the rotation of ${formatMinute(rotation.at)}`
-  return [rotation.reason ? `${undone}, whose reason was: ${rotation.reason}` : `${undone}.`]
+    return [{ type: 'already-rolled-back' }]
+  return [{ type: 'undoes-rotation', at: rotation.at, reason: rotation.reason }]
 }

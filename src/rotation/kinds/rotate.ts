@@ -33,6 +33,7 @@ import {
   generationInUse,
   tryCurrentPassword,
 } from '../model/current-passwords.js'
+import type { PlanNote } from '../model/plan-note.js'
 import { familyStep, stepForUnknownPassword } from '../model/remedies.js'
 import { BASE_KIND } from './base.js'
 
@@ -184,13 +185,11 @@ function notesOnRollback(
   context: ChangeContext,
   placeholders: GivenPasswords,
   sources: PasswordSources,
-): string[] {
+): PlanNote[] {
   const current = credentialsInUse(context, placeholders.current)
   if (!hasAllCredentials(context.family.settings, current))
-    return [
-      "You won't be able to roll back, unless you rotate this family by itself with --current-password",
-    ]
+    return [{ type: 'current-password-unknown' }]
   if (sources.current.some(({ mayBeEmpty }) => mayBeEmpty))
-    return ["lockstep will ask for the current password. Without it, you can't roll back."]
+    return [{ type: 'asks-for-current-password' }]
   return []
 }

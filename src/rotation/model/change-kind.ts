@@ -16,6 +16,7 @@ import type {
   ListedRegion,
   PasswordSources,
 } from './change-context.js'
+import type { PlanNote } from './plan-note.js'
 import type { UnusableRegion } from './remedies.js'
 
 /**
@@ -58,8 +59,8 @@ export interface ChangeKind {
    */
   needsNoChange(context: ChangeContext, listed: ListedRegion, choice: DesiredPasswords): boolean
 
-  /** Returns whole sentences for the plan, about what a person might not expect. */
-  notes(context: ChangeContext, placeholders: GivenPasswords, sources: PasswordSources): string[]
+  /** Returns this kind's notes for the plan, about what a person might not expect. */
+  notes(context: ChangeContext, placeholders: GivenPasswords, sources: PasswordSources): PlanNote[]
 
   /** Returns the remedy for a Region that doesn't answer, or whose cluster can't be changed. */
   remedyForUnusableRegion(context: ChangeContext, unusable: UnusableRegion): Step | null

@@ -11,6 +11,7 @@ import type { CommandResult } from '../../family/results/command-result.js'
 import type { HookName } from '../../family/settings/settings.js'
 import type { PasswordName } from '../../family/state/decisions.js'
 import type { ChangingKind } from '../../family/state/document.js'
+import type { PlanNote, PlannedWait } from './plan-note.js'
 
 /** The kinds of change. Each has its file in kinds/. */
 export type ChangeKindName = 'rotate' | 'repair' | 'rollback' | 'failover' | 'failback' | 'admins'
@@ -112,10 +113,10 @@ export interface PlanSummary {
   readonly pauseBefore: RegionName | null
   /** Whether the hooks run in every Region, also in those that needn't stop. */
   readonly restartsAll: boolean
-  /** Whole sentences about what a person might not expect, such as that there is no rollback. */
-  readonly notes: readonly string[]
-  /** A sentence about the wait for an earlier run's commands, or null if there is none. */
-  readonly wait: string | null
+  /** What a person might not expect, such as that there is no rollback. */
+  readonly notes: readonly PlanNote[]
+  /** The wait for an earlier run's commands, or null if there is none. */
+  readonly wait: PlannedWait | null
   /** The names of the other runs whose leases this run would take. */
   readonly takesOver: readonly string[]
   /** The names of the runs that were killed on this host. `takesOver` doesn't have them. */

@@ -1,8 +1,7 @@
 import { accountOf } from '../../aws/arn.js'
 import type { RegionName } from '../../core/ids.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
-import { findUser, formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
-import { formatDuration, formatList } from '../../core/text/format.js'
+import { formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
 import { isStopped } from '../../family/regions/condition.js'
 import {
   historyOf,
@@ -27,12 +26,11 @@ import {
 import { killedLease, liveLease } from '../../family/state/lease.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { formatTarget } from '../../hsm/api/target.js'
-import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
-import { canSyncUser } from '../../hsm/users/copy-rules.js'
 import { lacksUser } from '../../hsm/users/listed-users.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../model/change.js'
 import { conditionInChange, storedHistory } from '../model/change-context.js'
 import { affectsApplications, rulesOf } from '../model/change-rules.js'
+import type { PlanNote, PlannedWait } from '../model/plan-note.js'
 import { earliestSafeWriteAt } from './in-flight-writes.js'
 import { inactiveToSet } from './inactive-user.js'
 import {
@@ -43,6 +41,7 @@ import {
   stopsApplications,
   workingToStop,
 } from './plan.js'
+import { predictCommands, predictUserCreation } from './predict-writes.js'
 import { bakeTimeOf, regionNames } from './stages.js'
 
 /** Describes a plan for the person who confirms it. The summary contains no password. */
@@ -82,7 +81,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     pauseBefore: request.pauseBefore ?? null,
     restartsAll: kind.restartsAll,
     notes: blocker ? [] : notesOn(plan, stages.flat()),
-    wait: blocker ? null : describeWait(plan),
+    wait: blocker ? null : plannedWait(plan),
     takesOver: holdersOf(plan, liveLease),
     killedRuns: holdersOf(plan, killedLease),
     blocker,
@@ -160,7 +159,7 @@ function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): Sta
       clusterId,
       hsmIds: hsmIdsOf(targets),
     })),
-    commands: usualCommands(plan, planned, isFirst),
+    commands: predictCommands(plan, planned, isFirst),
     stops: stopsApplications(plan, planned),
     awaitsHook:
       isStopped(planned) &&
@@ -171,29 +170,8 @@ function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): Sta
   }
 }
 
-/** Predicts which of the utility's commands `HsmWriter` will use in a Region. */
-function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): string[] {
-  const { settings } = plan.family
-  const { region, listings, expected } = planned
-  if (listings.length === 0) return []
-  const { commands, copyReplacesPassword } = capabilitiesOf(plan.sessions.client.utility)
-  const { setPassword, copyUser } = commands
-  if (!copyReplacesPassword) return [setPassword]
-  const isKept = includesCredentials(publishedCredentials(settings, region), expected)
-  if (isKept && !isStopped(planned)) return [`${setPassword} where needed`]
-  if (hasQuorum(planned) || rulesOf(plan.kind).subject === 'admins') return [setPassword]
-  if (!isFirst) return [copyUser]
-  return listings.length > 1 ? [setPassword, copyUser] : [setPassword]
-}
-
-function hasQuorum({ listings }: RegionPlan): boolean {
-  return listings.some(({ requiredSigners }) =>
-    requiredSigners.some(({ kind }) => kind === 'quorum'),
-  )
-}
-
 /** @param changed the Regions of all stages */
-function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
+function notesOn(plan: Plan, changed: readonly RegionPlan[]): PlanNote[] {
   return [
     ...plan.kind.notes(plan, plan.placeholders, plan.sources),
     ...changed.flatMap((planned) => notesOnRegion(plan, planned)),
@@ -202,7 +180,7 @@ function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
   ]
 }
 
-function describeWait(plan: Plan): string | null {
+function plannedWait(plan: Plan): PlannedWait | null {
   const { family, regions } = plan
   const now = family.clock.now()
   const desired = credentialsOf(family.settings, desiredGeneration(storedHistory(plan)))
@@ -216,14 +194,15 @@ function describeWait(plan: Plan): string | null {
   })
   const where = waits.filter(({ ms }) => ms > 0).map(({ region }) => region)
   if (where.length === 0) return null
-  const duration = formatDuration(Math.max(...waits.map(({ ms }) => ms)))
-  const note = `lockstep first waits ${duration}, because a command of an earlier run may still reach ${formatList(where)}.`
   const canResume = regions.some(({ region }) => region.state.document.changing)
-  if (!canResume || waits.some(({ resumeMs }) => resumeMs > 0)) return note
-  return `${note} "rotate resume" would finish that run's change without waiting.`
+  return {
+    durationMs: Math.max(...waits.map(({ ms }) => ms)),
+    regions: where,
+    canResumeAtOnce: canResume && waits.every(({ resumeMs }) => resumeMs <= 0),
+  }
 }
 
-function notesOnKeys(plan: Plan, changed: readonly RegionPlan[]): string[] {
+function notesOnKeys(plan: Plan, changed: readonly RegionPlan[]): PlanNote[] {
   const { settings } = plan.family
   if (!settings.alternate) return []
   const switching = changed.filter(({ region, clusters, expected }) => {
@@ -233,50 +212,35 @@ function notesOnKeys(plan: Plan, changed: readonly RegionPlan[]): string[] {
     return clusters.length > 0 && !expected.some(({ user }) => credentialFor([user], published))
   })
   const names = new Set(switching.flatMap(({ expected }) => expected.map(({ user }) => user.name)))
-  return [...names].map(
-    (name) => `Applications switch to ${name}, and the other user shares its keys`,
-  )
+  return [...names].map((name) => ({ type: 'switches-user', user: name }))
 }
 
-function notesOnSigners(regions: readonly RegionPlan[]): string[] {
-  const requiredSigners = regions
+function notesOnSigners(regions: readonly RegionPlan[]): PlanNote[] {
+  const signers = regions
     .flatMap(({ listings }) => listings)
     .flatMap((listing) => listing.requiredSigners)
-  return describeRequiredSigners(
-    requiredSigners,
-    Math.max(...regions.map(({ expected }) => expected.length)),
-  )
+  if (signers.length === 0) return []
+  const writesPerTarget = Math.max(...regions.map(({ expected }) => expected.length))
+  return [{ type: 'needs-signatures', signers, writesPerTarget }]
 }
 
-function notesOnRegion(plan: Plan, planned: RegionPlan): string[] {
+function notesOnRegion(plan: Plan, planned: RegionPlan): PlanNote[] {
   const { region, clusters, expected } = planned
-  const notes: string[] = []
-  if (region.state.damage) notes.push(`lockstep will replace its damaged state in ${region.name}.`)
+  const notes: PlanNote[] = []
+  if (region.state.damage) notes.push({ type: 'replaces-damaged-state', region: region.name })
   for (const secret of region.secrets) {
-    const outside = secret.describeOutsideReplicas(plan.family.settings)
-    if (outside) notes.push(`${outside}.`)
+    const replicas = secret.outsideReplicas(plan.family.settings)
+    if (replicas) notes.push({ type: 'outside-replicas', replicas })
   }
   for (const { clusterId } of clusters.filter(({ isWhole }) => !isWhole))
-    notes.push(`${clusterId} has a skipped HSM, so logins may fail there until a repair.`)
-  return [...notes, ...expected.flatMap(({ user }) => noteOnMissingUser(plan, planned, user) ?? [])]
+    notes.push({ type: 'skipped-hsm', clusterId })
+  return [...notes, ...expected.flatMap(({ user }) => notesOnMissingUser(plan, planned, user))]
 }
 
-/** Predicts what `HsmWriter` does about a user that some of a Region's targets lack. */
-function noteOnMissingUser(plan: Plan, planned: RegionPlan, user: HsmUserRef): string | null {
+function notesOnMissingUser(plan: Plan, planned: RegionPlan, user: HsmUserRef): PlanNote[] {
   const lacking = planned.listings.filter(({ users }) => lacksUser(users, user))
-  if (lacking.length === 0) return null
-  const where = formatList(lacking.map(({ target }) => formatTarget(target)))
-  const create = `lockstep will create ${user.name} on ${where}.`
-  if (user.type !== 'CU') return create
-  const sources = plan.regions
-    .flatMap(({ listings }) => listings)
-    .filter((source) => {
-      const row = findUser(source.users, user)
-      return row !== undefined && lacking.every(({ users }) => canSyncUser(row, users))
-    })
-  if (sources.length === 0 || hasQuorum(planned)) return `${create} A new user has no keys.`
-  const clusters = sources.map(({ target }) => target.clusterId)
-  return lacking.every(({ target }) => clusters.includes(target.clusterId))
-    ? `lockstep will copy ${user.name} to ${where}.`
-    : `${create} It may lose its keys there, unless you first copy it with syncUser in CMU.`
+  if (lacking.length === 0) return []
+  const targets = lacking.map(({ target }) => formatTarget(target))
+  const action = predictUserCreation(plan, planned, user, lacking)
+  return [{ type: 'missing-user', user: user.name, targets, action }]
 }

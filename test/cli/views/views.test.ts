@@ -13,6 +13,7 @@ import { renderResults } from '../../../src/cli/views/command-result.js'
 import { renderError } from '../../../src/cli/views/errors.js'
 import { renderHistory } from '../../../src/cli/views/history.js'
 import { renderPlan } from '../../../src/cli/views/plan.js'
+import { describeNotes } from '../../../src/cli/views/plan-notes.js'
 import { planHeadline, questionAbout } from '../../../src/cli/views/plan-wording.js'
 import { renderStatus } from '../../../src/cli/views/status.js'
 import { ExternalCommand, LockstepCommand } from '../../../src/core/errors/command.js'
@@ -56,7 +57,8 @@ describe('with alternating users, and no before-change', () => {
   test('storing the current password announces a switch only if a secret has the other user', async () => {
     async function notesOf(world: World, user: string) {
       const currentPasswords = [{ user, source: world.sourceOf(FIRST_PASSWORD) }]
-      return (await world.change('repair', { currentPasswords })).plan?.notes.join()
+      const { plan } = await world.change('repair', { currentPasswords })
+      return plan && describeNotes(plan.notes).join()
     }
     expect(await notesOf(new World({ alternate: true, secrets: 'empty', keys }), USER)).toBe('')
     expect(await notesOf(new World({ alternate: true, keys }), INACTIVE)).toContain('switch')

@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
+import { describePlannedWait } from '../../../src/cli/views/plan-notes.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import type { FailoverResult } from '../../../src/dr/failover/failover-result.js'
 import { errorOf } from '../../assertions/errors.js'
@@ -93,7 +94,8 @@ describe('dr failover', () => {
     expect((await failOverFromSource(world)).outcome).toBe('done')
     await world.time.pass(RESPONSE_TIMEOUT_MS)
     expect(before.map(({ password }) => world.hsms.accept(USER, password, EU))).toEqual([true])
-    expect(world.plans.at(-1)?.wait).toMatch(/waits 1m 20s.*rotate resume/)
+    const wait = world.plans.at(-1)?.wait
+    expect(wait && describePlannedWait(wait)).toMatch(/waits 1m 20s.*rotate resume/)
   })
 
   test('a failover that a logged-in client keeps from finishing a change undoes it, and has succeeded', async () => {

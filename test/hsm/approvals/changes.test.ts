@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../../src/check/check-family.js'
+import { describeNotes } from '../../../src/cli/views/plan-notes.js'
 import { renderStatus } from '../../../src/cli/views/status.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import type { Signers } from '../../../src/hsm/approvals/signers.js'
@@ -36,7 +37,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     await world.change('rotate')
     expect([US, EU, AP].filter((region) => world.works(region))).toEqual([US, EU, AP])
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
-    expect(world.plans[0]?.notes.at(-1)).toContain(` ${tokenCount(world)} changes`)
+    expect(describeNotes(world.plans[0]?.notes ?? []).at(-1)).toContain(
+      ` ${tokenCount(world)} changes`,
+    )
     expect(world.calls.matching({ name: 'replicate' })).toEqual([])
     await world.change('rollback')
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
@@ -54,7 +57,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const result = await world.run((family) => rotateAdmins(family, { confirm: world.confirm }))
     expect(result.outcome).toBe('done')
     expect(world.hsms.accept(ADMIN, ADMIN_PASSWORD)).toBe(false)
-    expect(world.plans[0]?.notes.join()).toContain(` ${tokenCount(world)} changes`)
+    expect(describeNotes(world.plans[0]?.notes ?? []).join()).toContain(
+      ` ${tokenCount(world)} changes`,
+    )
   })
 })
 

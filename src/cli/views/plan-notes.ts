@@ -1,0 +1,75 @@
+// Puts a plan's notes and its wait into words, for the screen and for `--json`.
+
+import { formatDuration, formatList, formatMinute } from '../../core/text/format.js'
+import type { CommandResult } from '../../family/results/command-result.js'
+import { describeOutsideReplicas } from '../../family/secrets/published-secret.js'
+import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
+import type { ChangeResult } from '../../rotation/model/change.js'
+import type { MissingUserNote, PlanNote, PlannedWait } from '../../rotation/model/plan-note.js'
+
+/** Returns a change's result as `--json` prints it: with its plan's notes and wait as sentences. */
+export function changeJson(result: CommandResult & Pick<ChangeResult, 'plan'>): object {
+  const { plan } = result
+  if (plan === undefined) return result
+  const wait = plan.wait && describePlannedWait(plan.wait)
+  return { ...result, plan: { ...plan, notes: describeNotes(plan.notes), wait } }
+}
+
+/** Returns one text for each note, except that each group of signers gets its own. */
+export function describeNotes(notes: readonly PlanNote[]): string[] {
+  return notes.flatMap(describeNote)
+}
+
+/** Says how long a change waits before it begins, why, and whether a resume would be faster. */
+export function describePlannedWait({ durationMs, regions, canResumeAtOnce }: PlannedWait): string {
+  const wait = `lockstep first waits ${formatDuration(durationMs)}, because a command of an earlier run may still reach ${formatList(regions)}.`
+  if (!canResumeAtOnce) return wait
+  return `${wait} "rotate resume" would finish that run's change without waiting.`
+}
+
+function describeNote(note: PlanNote): string | string[] {
+  switch (note.type) {
+    case 'current-password-unknown':
+      return "You won't be able to roll back, unless you rotate this family by itself with --current-password"
+    case 'asks-for-current-password':
+      return "lockstep will ask for the current password. Without it, you can't roll back."
+    case 'already-rolled-back':
+      return 'You have already rolled back. This sets the same password again, and goes no further back.'
+    case 'nothing-to-resume':
+      return 'No change is unfinished, so this is only a repair'
+    case 'no-admin-rollback':
+      return 'There is no rollback. If it stops, run it again.'
+    case 'finishes-admin-rotation':
+      return 'This finishes an earlier run, with the passwords that it has generated.'
+    case 'undoes-rotation': {
+      const undone = `This undoes the rotation of ${formatMinute(note.at)}`
+      return note.reason ? `${undone}, whose reason was: ${note.reason}` : `${undone}.`
+    }
+    case 'replaces-damaged-state':
+      return `lockstep will replace its damaged state in ${note.region}.`
+    case 'outside-replicas':
+      return `${describeOutsideReplicas(note.replicas)}.`
+    case 'skipped-hsm':
+      return `${note.clusterId} has a skipped HSM, so logins may fail there until a repair.`
+    case 'missing-user':
+      return describeMissingUser(note)
+    case 'switches-user':
+      return `Applications switch to ${note.user}, and the other user shares its keys`
+    case 'needs-signatures':
+      return describeRequiredSigners(note.signers, note.writesPerTarget)
+  }
+}
+
+function describeMissingUser({ user, targets, action }: MissingUserNote): string {
+  const where = formatList(targets)
+  switch (action) {
+    case 'copy':
+      return `lockstep will copy ${user} to ${where}.`
+    case 'create-admin':
+      return `lockstep will create ${user} on ${where}.`
+    case 'create-without-keys':
+      return `lockstep will create ${user} on ${where}. A new user has no keys.`
+    case 'create-risking-keys':
+      return `lockstep will create ${user} on ${where}. It may lose its keys there, unless you first copy it with syncUser in CMU.`
+  }
+}

@@ -1,0 +1,58 @@
+import type { ClusterId, RegionName } from '../../core/ids.js'
+import type { UntrustedText } from '../../core/text/printable.js'
+import type { OutsideReplicas } from '../../family/secrets/published-secret.js'
+import type { RequiredSigners } from '../../hsm/approvals/signers.js'
+
+/**
+ * Something in a plan that a person might not expect. It's data, so that no decision depends on its
+ * wording, which is in cli/views/plan-notes.ts. A `user` is a name without its type.
+ */
+export type PlanNote =
+  /** The rotation can't be rolled back, since lockstep doesn't know the current password. */
+  | { readonly type: 'current-password-unknown' }
+  /** The rotation will prompt for the current password. */
+  | { readonly type: 'asks-for-current-password' }
+  /** The rollback undoes the rotation that was decided `at` this time (UTC, ISO 8601). */
+  | {
+      readonly type: 'undoes-rotation'
+      readonly at: string
+      readonly reason: UntrustedText | undefined
+    }
+  | { readonly type: 'already-rolled-back' }
+  | { readonly type: 'nothing-to-resume' }
+  | { readonly type: 'no-admin-rollback' }
+  | { readonly type: 'finishes-admin-rotation' }
+  | { readonly type: 'replaces-damaged-state'; readonly region: RegionName }
+  | { readonly type: 'outside-replicas'; readonly replicas: OutsideReplicas }
+  | { readonly type: 'skipped-hsm'; readonly clusterId: ClusterId }
+  | MissingUserNote
+  /** With `alternate`, applications get this user instead of the other one. */
+  | { readonly type: 'switches-user'; readonly user: string }
+  /** Logins or writes must be signed. `signers` has the entries of all targets. */
+  | {
+      readonly type: 'needs-signatures'
+      readonly signers: readonly RequiredSigners[]
+      readonly writesPerTarget: number
+    }
+
+/** A note that some of a Region's targets lack a user whose password is to be set. */
+export interface MissingUserNote {
+  readonly type: 'missing-user'
+  readonly user: string
+  /** The targets that lack the user, as `formatTarget` names them. */
+  readonly targets: readonly string[]
+  /**
+   * What the run is expected to do. Keys belong to a crypto user's ID, which only a `copy` keeps.
+   * It's `create-risking-keys` if a copy would have to come from another cluster.
+   */
+  readonly action: 'copy' | 'create-admin' | 'create-without-keys' | 'create-risking-keys'
+}
+
+/** A wait before a change, until an earlier run's writes can't arrive anymore. */
+export interface PlannedWait {
+  readonly durationMs: number
+  /** The Regions that such a write may still reach. */
+  readonly regions: readonly RegionName[]
+  /** Whether `rotate resume` could finish the earlier run's change without any wait. */
+  readonly canResumeAtOnce: boolean
+}
