@@ -21,16 +21,20 @@ import { formatCluster, requireDistinctAddresses } from '../core/model/cluster.j
 import { formatUser, sameUser } from '../core/model/hsm-user.js'
 import { Skip } from '../core/model/skip.js'
 import { formatDay, formatList } from '../core/text/format.js'
-import { discoverClusters, formatFailures } from '../discovery/discover.js'
+import { discoverClusters, formatRegionFailures } from '../discovery/discover.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { compareKeys, countKeys } from '../family/keys/compare-keys.js'
-import { reportGaps } from '../family/keys/key-findings.js'
+import { reportKeyGaps } from '../family/keys/key-findings.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import type { Condition } from '../family/regions/condition.js'
 import { CONDITIONS, isStopped } from '../family/regions/condition.js'
 import type { HistoryEntry } from '../family/regions/history-entries.js'
-import { type FamilyReading, fetchAllRegions, regionFrom } from '../family/regions/read-family.js'
+import {
+  type FamilySnapshot,
+  fetchAllRegions,
+  regionFromResponse,
+} from '../family/regions/read-family.js'
 import type { Region } from '../family/regions/region.js'
 import {
   computeStatus,
@@ -220,7 +224,7 @@ export async function checkFamily(
 }
 
 /** What the checks of a family have found. */
-interface CheckResults extends FamilyReading {
+interface CheckResults extends FamilySnapshot {
   readonly checked: readonly RegionHealth[]
   /** The findings that concern no single Region. */
   readonly familyFindings: Pick<Findings, 'all' | 'needs'>
@@ -259,7 +263,7 @@ async function runChecks(
   // The next step depends on what a lost Region has, if that answers again.
   for (const lostRegion of allAnswers.filter((answer) => !answers.includes(answer))) {
     const secrets = await catchExpected(readSecrets(family, lostRegion.name))
-    allRegions.set(lostRegion.name, await regionFrom(family, { ...lostRegion, secrets }))
+    allRegions.set(lostRegion.name, await regionFromResponse(family, { ...lostRegion, secrets }))
   }
   const status = computeStatus(family, allRegions, skip)
   const reachableRegions = checked
@@ -357,7 +361,7 @@ async function checkUnlistedClones(
   for (const { clusterId, originId, message } of unseenOrigins) {
     if (memberIds.has(clusterId) && !memberIds.has(originId)) findings.note('NOT_CHECKED', message)
   }
-  for (const failure of formatFailures(failures)) {
+  for (const failure of formatRegionFailures(failures)) {
     findings.note(
       'NOT_CHECKED',
       failure.withPrefix('the search for clones is incomplete: '),
@@ -374,7 +378,7 @@ function checkKeys({ settings }: FamilyContext, checked: readonly RegionHealth[]
   const listings = checked.flatMap(({ keys }) => keys)
   const gaps = compareKeys(settings, listings).filter(({ kind }) => kind !== 'keyless')
   for (const { name, findings } of checked)
-    reportGaps(
+    reportKeyGaps(
       findings,
       gaps.filter(({ to }) => to.region === name),
     )

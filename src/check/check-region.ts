@@ -7,8 +7,8 @@ import { Skip } from '../core/model/skip.js'
 import { formatMinute, pluralize } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { compareKeys, type KeyListing } from '../family/keys/compare-keys.js'
-import { reportGaps } from '../family/keys/key-findings.js'
-import { isPublic } from '../family/keys/keys.js'
+import { reportKeyGaps } from '../family/keys/key-findings.js'
+import { isPublicKey } from '../family/keys/keys.js'
 import { noKeysError } from '../family/logins/login.js'
 import { publishedCredentials } from '../family/regions/region.js'
 import { startedClusters } from '../family/regions/targets.js'
@@ -134,11 +134,13 @@ function mayLogIn(
 function reportKeyless(health: RegionHealth): void {
   const gaps = compareKeys(health.family.settings, health.keys)
   // If the inactive user sees keys there, `checkKeys` names them, and the command that shares them.
-  reportGaps(
+  reportKeyGaps(
     health.findings,
     gaps.filter(({ kind }) => kind === 'keyless'),
   )
-  health.lacksKeys = health.keys.some(({ isInactive, keys }) => !isInactive && keys.every(isPublic))
+  health.lacksKeys = health.keys.some(
+    ({ isInactive, keys }) => !isInactive && keys.every(isPublicKey),
+  )
 }
 
 /**
@@ -149,7 +151,8 @@ function reportKeylessBackup(health: RegionHealth, { created = [] }: RegionCheck
   if (health.skip.lost.length === 0) return
   const listings = health.keys.length > 0 ? health.keys : created
   for (const { user, cluster, keys } of listings) {
-    if (cluster.region !== health.name || cluster.role !== 'cold' || !keys.every(isPublic)) continue
+    if (cluster.region !== health.name || cluster.role !== 'cold' || !keys.every(isPublicKey))
+      continue
     const { code, text } = noKeysError(user.name, cluster)
     const message = text.withDetails("Its backup is probably older than that user's keys.")
     health.findings.add('error', code, message, { needs: 'failback' })

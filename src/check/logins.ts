@@ -21,7 +21,7 @@ import {
   verifiedCredentials,
 } from '../family/secrets/credentials.js'
 import { findSkippedCluster } from '../family/settings/skip.js'
-import { desiredGeneration, hasCredential, hasUser } from '../family/state/history.js'
+import { desiredGeneration, hasCredential, hasPasswordFor } from '../family/state/history.js'
 import type { StoredState } from '../family/state/stored-state.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { type HsmClient, HsmFailure, readListings } from '../hsm/api/hsm-client.js'
@@ -215,7 +215,7 @@ async function tryInactiveUser(
     const noPasswordMessage = `the inactive user has no verified password on ${formatCluster(cluster)}`
     // A cluster that has started from a backup should have got both users' passwords together.
     const { document } = cluster.state
-    const hasBoth = settings.users.every((user) => hasUser(document, user))
+    const hasBoth = settings.users.every((user) => hasPasswordFor(document, user))
     if (cluster.role === 'cold' && verified.length > 0 && hasBoth)
       health.findings.add('error', 'BEHIND', noPasswordMessage, { needs: 'inactive-password' })
     else health.findings.note('NOT_CHECKED', noPasswordMessage)

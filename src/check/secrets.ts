@@ -1,7 +1,7 @@
 import type { AwsScope } from '../aws/aws.js'
 import { AwsSecret } from '../aws/secret.js'
 import { Message } from '../core/errors/errors.js'
-import { historyOf, nameOfDesired, type Region } from '../family/regions/region.js'
+import { desiredPasswordName, historyOf, type Region } from '../family/regions/region.js'
 import { regionStatus } from '../family/regions/status.js'
 import { describeOutsideReplicas } from '../family/secrets/published-secret.js'
 import { type PasswordSource, parseSecretSource } from '../family/settings/password-source.js'
@@ -60,7 +60,7 @@ function checkDesiredPassword(health: RegionHealth, regions: readonly Region[]):
       needs: 'repair',
     })
   } else if (state === 'behind' && !findings.has('LOGIN_REFUSED')) {
-    const password = `${nameOfDesired(regions)} password`
+    const password = `${desiredPasswordName(regions)} password`
     findings.add('error', 'BEHIND', `lockstep hasn't set and verified the ${password} in ${name}`, {
       needs: 'repair',
     })

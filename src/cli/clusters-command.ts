@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core'
 import { LockstepError } from '../core/errors/errors.js'
 import type { ClusterRef } from '../core/model/cluster.js'
-import type { NamedClusters } from '../discovery/choose-clusters.js'
-import type { FamilyContext, OpenOptions } from '../family/context/family.js'
+import type { ClusterSelector } from '../discovery/choose-clusters.js'
+import type { FamilyContext, OpenFamilyOptions } from '../family/context/family.js'
 import { hasSettingsFile, SETTINGS_FILE } from '../family/settings/settings-file.js'
 import { FamilyCommand } from './family-command.js'
 import { clusterFlag, regionFlag } from './flags.js'
@@ -45,8 +45,8 @@ export abstract class ClustersCommand extends FamilyCommand {
   protected async openClusters(
     name: string | undefined,
     { cluster, profile, file }: ClusterFlags,
-    options?: OpenOptions,
-  ): Promise<FamilyContext | NamedClusters> {
+    options?: OpenFamilyOptions,
+  ): Promise<FamilyContext | ClusterSelector> {
     const namesClusters = cluster !== undefined || (profile !== undefined && profile.length > 1)
     const namesFamily = name !== undefined || file !== undefined
     if (namesClusters && namesFamily) {
@@ -64,7 +64,7 @@ export abstract class ClustersCommand extends FamilyCommand {
 
   /** Opens every family of lockstep.yaml except `opened`. Without that file, the list is empty. */
   protected async openOtherFamilies(
-    opened: FamilyContext | NamedClusters,
+    opened: FamilyContext | ClusterSelector,
     file: string | undefined,
   ): Promise<FamilyContext[]> {
     if (!hasSettingsFile(file)) return []

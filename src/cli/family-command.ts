@@ -2,7 +2,7 @@ import { envVariableOf, mapGlobalFlags } from '../core/errors/global-flags.js'
 import type { RegionName } from '../core/ids.js'
 import type { Io } from '../core/io/io.js'
 import { Families } from '../family/context/families.js'
-import { type FamilyContext, type OpenOptions, openFamily } from '../family/context/family.js'
+import { type FamilyContext, type OpenFamilyOptions, openFamily } from '../family/context/family.js'
 import { localSettingsOf } from '../family/settings/settings.js'
 import { readSettingsFile, type SettingsFile } from '../family/settings/settings-file.js'
 import { BaseCommand } from './base-command.js'
@@ -24,7 +24,7 @@ export abstract class FamilyCommand extends BaseCommand {
    */
   protected async openFamilies(
     requestedNames: readonly string[] = [],
-    optionsOf = (_name: string): OpenOptions => ({}),
+    optionsOf = (_name: string): OpenFamilyOptions => ({}),
     lost: readonly RegionName[] = [],
   ): Promise<Families> {
     const allNames = (await this.readSettings()).names
@@ -48,7 +48,7 @@ export abstract class FamilyCommand extends BaseCommand {
   /** Opens the named family. The name may be left out if the settings have only one family. */
   protected async openFamily(
     name?: string,
-    options?: OpenOptions,
+    options?: OpenFamilyOptions,
     io: Io = this.io,
   ): Promise<FamilyContext> {
     const settings = (await this.readSettings()).family(name)

@@ -11,7 +11,7 @@ import type { UtilityName } from '../core/model/utility.js'
 import { fileError, readText, requireReplaceable, writeFileAtomically } from '../core/os/files.js'
 import { shellQuote } from '../core/text/format.js'
 import { printable } from '../core/text/printable.js'
-import { chooseClusters, type NamedClusters } from '../discovery/choose-clusters.js'
+import { type ClusterSelector, chooseClusters } from '../discovery/choose-clusters.js'
 import type { FamilyContext } from '../family/context/family.js'
 import {
   type HostConfig,
@@ -61,7 +61,7 @@ export interface ConfigResult extends Omit<GeneratedConfig, 'warnings'> {
  * @throws {LockstepError} `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`, and those of `chooseClusters`
  */
 export async function writeConfig(
-  from: FamilyContext | NamedClusters,
+  from: FamilyContext | ClusterSelector,
   request: ConfigRequest,
 ): Promise<ConfigResult> {
   const { out, check } = request
@@ -86,7 +86,7 @@ export async function writeConfig(
 }
 
 async function generate(
-  from: FamilyContext | NamedClusters,
+  from: FamilyContext | ClusterSelector,
   { base: basePath, utility: flag, skip = Skip.NOTHING }: ConfigRequest,
   existing: HostConfig | null,
 ): Promise<Omit<ConfigResult, 'isNew' | 'diff' | 'changed' | 'backup'>> {

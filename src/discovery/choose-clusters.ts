@@ -20,14 +20,14 @@ import type { ClusterSettings } from '../family/settings/settings.js'
 import { includedRegions, requireHsmsLeft, requireKnownHsms } from '../family/settings/skip.js'
 import {
   type Discovery,
-  formatFailures,
+  formatRegionFailures,
   type RegionFailure,
   requireCluster,
   searchProfiles,
 } from './discover.js'
 
 /** The flags that name clusters without lockstep.yaml, and the services needed to find them. */
-export interface NamedClusters {
+export interface ClusterSelector {
   readonly aws: Aws
   readonly io: Io
   /**
@@ -73,7 +73,7 @@ interface Found {
  *   of the `AWS_` codes
  */
 export async function chooseClusters(
-  from: FamilyContext | NamedClusters,
+  from: FamilyContext | ClusterSelector,
   skip = Skip.NOTHING,
 ): Promise<ChosenClusters> {
   const isFamily = 'settings' in from
@@ -116,7 +116,7 @@ async function listRegion(family: FamilyContext, region: RegionName): Promise<re
   )
 }
 
-async function findNamed(named: NamedClusters, skip: Skip): Promise<Found> {
+async function findNamed(named: ClusterSelector, skip: Skip): Promise<Found> {
   const refs = named.refs.filter(({ region }) => !region || !skip.regions.includes(region))
   if (refs.length === 0 && named.refs.length > 0) return { clones: [], listed: [] }
   const isExact = named.refs.length > 1
@@ -130,7 +130,7 @@ async function findNamed(named: NamedClusters, skip: Skip): Promise<Found> {
   const found = [...new Set(refs.map((ref) => requireCluster(discovery, ref)))]
   if (isExact) return { clones: found, listed: discovery.clusters }
 
-  for (const failure of formatFailures(discovery.failures)) {
+  for (const failure of formatRegionFailures(discovery.failures)) {
     named.io.report({
       type: 'warning',
       message: failure.withPrefix('The search may have missed some clones: '),

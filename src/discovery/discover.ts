@@ -175,7 +175,7 @@ export function requireCluster(
 }
 
 /** Returns one message for each cause, since one policy or route often affects many Regions. */
-export function formatFailures(failures: readonly RegionFailure[]): Message[] {
+export function formatRegionFailures(failures: readonly RegionFailure[]): Message[] {
   const causes = groupBy(failures, ({ region, error }) => {
     // AWS's words for one cause differ only in the Region that they name.
     const words = (error.cause as Error | undefined)?.message?.replaceAll(region, '')

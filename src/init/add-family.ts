@@ -13,14 +13,14 @@ import { formatList } from '../core/text/format.js'
 import { tryOrNull } from '../core/try-or-null.js'
 import {
   type ChosenClusters,
+  type ClusterSelector,
   chooseClusters,
-  type NamedClusters,
 } from '../discovery/choose-clusters.js'
 import { parsePasswordSource } from '../family/settings/password-source.js'
-import { FAMILY_NAME, familySchema } from '../family/settings/schema.js'
+import { FAMILY_NAME_PATTERN, familySchema } from '../family/settings/schema.js'
 import { type FamilySettings, hasOneProfile } from '../family/settings/settings.js'
 import {
-  namedFile,
+  explicitSettingsPath,
   parseSettings,
   readSettingsFile,
   SETTINGS_FILE,
@@ -62,14 +62,14 @@ const COMMENT_COLUMN = 30
  *   `chooseClusters`
  */
 export async function addFamily(
-  search: NamedClusters,
+  search: ClusterSelector,
   request: NewFamily,
   check?: (settings: FamilySettings) => Promise<void>,
 ): Promise<AddedFamily | null> {
   const family = { ...request, users: request.users.map(parseNewUser) }
   const { name, file } = family
   requireWellFormed(family)
-  const path = namedFile(file) || SETTINGS_FILE
+  const path = explicitSettingsPath(file) || SETTINGS_FILE
   const isNewFile = !existsSync(path)
   const existingFile = isNewFile ? null : await readSettingsFile(file)
   if (existingFile?.names.includes(name)) {
@@ -102,7 +102,7 @@ export function fillInUsersStep({ path, clusters }: AddedFamily): Step {
 }
 
 function requireWellFormed(family: NewFamily): void {
-  if (!FAMILY_NAME.test(family.name)) {
+  if (!FAMILY_NAME_PATTERN.test(family.name)) {
     throw new LockstepError('USAGE', "a family's name must be up to 64 letters, digits, - and _")
   }
   for (const key of ['state', 'secret'] as const) {
@@ -117,7 +117,7 @@ function requireWellFormed(family: NewFamily): void {
  */
 function requireSameFamily(
   settings: FamilySettings,
-  { refs, profiles = [] }: NamedClusters,
+  { refs, profiles = [] }: ClusterSelector,
   { name, users, state, secret, alternate }: NewFamily,
 ): void {
   const { members, file } = settings
@@ -157,7 +157,7 @@ function agreesWithProfiles(settings: FamilySettings, profiles: readonly string[
  */
 function requireCompleteSearch(
   { clusters, cold, failures: [failure] }: ChosenClusters,
-  { refs, io }: NamedClusters,
+  { refs, io }: ClusterSelector,
   path: string,
 ): void {
   if (failure === undefined || refs.length > 0) return

@@ -15,7 +15,7 @@ import type { FamilyContext } from '../family/context/family.js'
 import { logInAdmin } from '../family/logins/admin-login.js'
 import { adminScopeOf } from '../family/logins/admin-scope.js'
 import { activeClusters } from '../family/regions/targets.js'
-import { PROMPT, parseSecretSource } from '../family/settings/password-source.js'
+import { PROMPT_SOURCE, parseSecretSource } from '../family/settings/password-source.js'
 import {
   type ClusterSettings,
   type LocalSettings,
@@ -101,7 +101,7 @@ async function askAndVerify(
   }
   const { targets } = cluster
   // Only the typed password may be tried, and so none from `admin-state`.
-  const prompted = { ...cluster, adminPassword: PROMPT, state: null }
+  const prompted = { ...cluster, adminPassword: PROMPT_SOURCE, state: null }
   const adminPasswords = new AdminPasswords(clusterId, [prompted], [], {
     io,
     aws,

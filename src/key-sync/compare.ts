@@ -10,7 +10,7 @@ import { formatList } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { KeyGap, KeyListing, MissingKey, UnsharedKey } from '../family/keys/compare-keys.js'
 import { compareKeys } from '../family/keys/compare-keys.js'
-import { isOwnedBy, isPublic } from '../family/keys/keys.js'
+import { isOwnedBy, isPublicKey } from '../family/keys/keys.js'
 import { Findings } from '../family/results/findings.js'
 import { credentialFor, identitiesWithoutPassword } from '../family/secrets/credentials.js'
 import type { FamilySettings } from '../family/settings/settings.js'
@@ -217,7 +217,7 @@ function sharesNeededAfterCopy(
   const isInactiveOwner = listings.some(
     (listing) => listing.cluster === to && listing.isInactive && isOwnedBy(key, listing.user),
   )
-  if (blocker !== null || user === undefined || !isInactiveOwner || isPublic(key)) return []
+  if (blocker !== null || user === undefined || !isInactiveOwner || isPublicKey(key)) return []
   if (key.users.some(({ name }) => sameName(name, user.name))) return []
   return [{ kind: 'unshared', key, to, user, sharedBy: 'sync' }]
 }

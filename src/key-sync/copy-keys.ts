@@ -11,7 +11,7 @@ import {
 import { sameName } from '../core/model/hsm-user.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { MissingKey, UnsharedKey } from '../family/keys/compare-keys.js'
-import { formatKey, subtract } from '../family/keys/keys.js'
+import { formatKey, subtractKeys } from '../family/keys/keys.js'
 import { shareOwnKeys } from '../family/keys/share-keys.js'
 import type { ClusterLogin } from '../family/logins/login-guard.js'
 import type { ClusterSettings } from '../family/settings/settings.js'
@@ -123,7 +123,7 @@ export class KeyCopier {
   ): Promise<void> {
     const listedKeys = await commands.list(cluster.targets[0], this.context.requireStillNotInUse)
     const keysOnEveryHsm = listedKeys.filter(({ isOnEveryHsm }) => isOnEveryHsm)
-    const lackingKeys = new Set(subtract(batch[0].among, keysOnEveryHsm))
+    const lackingKeys = new Set(subtractKeys(batch[0].sourceKeys, keysOnEveryHsm))
     const shares = new Set(keysOnEveryHsm.flatMap(shareIdsOf))
     for (const missing of batch) {
       const { failureText = null } = this.outcomes.get(missing) ?? {}
@@ -146,16 +146,16 @@ export class KeyCopier {
       guard,
       user,
       only: new Set(gaps.map((gap) => gap.key.identity)),
-      listTheirs: () => guard.listKeys(cluster, credential),
+      listRecipientKeys: () => guard.listKeys(cluster, credential),
       beforeSend: async () => {
         await this.#requireMayContinue()
         for (const gap of gaps) this.outcomes.set(gap, { result: 'sent', failureText: null })
       },
     })
     const lackingKeys = new Set(
-      subtract(
+      subtractKeys(
         gaps.map((gap) => gap.key),
-        subtract(needed, unshared),
+        subtractKeys(needed, unshared),
       ),
     )
     for (const gap of gaps) {

@@ -26,7 +26,12 @@ import {
   type MissingKey,
   type UnsharedKey,
 } from '../family/keys/compare-keys.js'
-import { CHECK_KEY_USERS, groupOf, keysDetail, reportGaps } from '../family/keys/key-findings.js'
+import {
+  CHECK_KEY_USERS_REMEDY,
+  gapGroupId,
+  keysDetail,
+  reportKeyGaps,
+} from '../family/keys/key-findings.js'
 import { userNamesOf } from '../family/keys/keys.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { readFamily } from '../family/regions/read-family.js'
@@ -284,7 +289,7 @@ function conclude(plan: KeySyncPlan, gaps: readonly KeyGap[], copier?: KeyCopier
     [...copyableKeys(plan), ...plan.unshared],
     copier?.outcomes,
   )
-  reportGaps(
+  reportKeyGaps(
     gapFindings,
     gaps.filter((gap) => !('key' in gap && unfinishedIds.has(gapIdOf(gap)))),
   )
@@ -311,7 +316,7 @@ function reportUnfinished(
     .filter((entry) => !isKeySynced(entry))
   for (const group of groupBy(
     unfinished,
-    (entry) => `${groupOf(entry.gap)} ${entry.result} ${entry.failureText}`,
+    (entry) => `${gapGroupId(entry.gap)} ${entry.result} ${entry.failureText}`,
   ).values()) {
     const [{ gap, result, failureText }] = group
     const keys = group.map((entry) => entry.gap.key)
@@ -353,7 +358,7 @@ function stepAfterSync(
   const retryStep = rerunStep(family.io, `${lead} copy the remaining keys`)
   if (error !== null) return joinSteps(error.remedy, retryStep)
   if (keys.some(({ result }) => result === 'failed'))
-    return joinSteps({ instruction: CHECK_KEY_USERS }, retryStep)
+    return joinSteps({ instruction: CHECK_KEY_USERS_REMEDY }, retryStep)
   const workingRegions = plan.unlisted.all.length > 0 ? [] : [...plan.from, ...plan.to]
   const seen = new Map(workingRegions.map((region) => [region, { probe: 'accepted' } as const]))
   // A user whose keys couldn't be listed may be the reason for the other findings.

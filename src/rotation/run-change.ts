@@ -11,8 +11,12 @@ import { deliveryStepIfNeeded } from '../family/next-step/delivery.js'
 import { stepInputs } from '../family/next-step/facts.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { toStep } from '../family/next-step/to-step.js'
-import { type FamilyReading, readFamily, readRegions } from '../family/regions/read-family.js'
-import { type RegionsByName, readableRegions, withoutLost } from '../family/regions/region.js'
+import { type FamilySnapshot, readFamily, readRegions } from '../family/regions/read-family.js'
+import {
+  type RegionsByName,
+  readableRegions,
+  withoutLostRegions,
+} from '../family/regions/region.js'
 import { computeStatus, regionsWhere } from '../family/regions/status.js'
 import type { Outcome } from '../family/results/command-result.js'
 import { unchangedResult } from '../family/results/command-result.js'
@@ -87,11 +91,11 @@ async function readFor(
   kind: ChangeKind,
   given: Skip,
   alreadyRead?: RegionsByName,
-): Promise<FamilyReading> {
+): Promise<FamilySnapshot> {
   if (alreadyRead || !rulesOf(kind).skipsLost)
     return { allRegions: alreadyRead ?? (await readRegions(family, given)), skip: given }
   const { allRegions, skip } = await readFamily(family, given)
-  return { allRegions: withoutLost(allRegions, skip), skip }
+  return { allRegions: withoutLostRegions(allRegions, skip), skip }
 }
 
 /**

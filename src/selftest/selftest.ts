@@ -9,7 +9,7 @@ import type { Io } from '../core/io/io.js'
 import { waitFor } from '../core/io/wait.js'
 import type { HsmUserRef } from '../core/model/hsm-user.js'
 import { AdminPasswords } from '../family/context/admin-passwords.js'
-import { type AdminPasswordFlag, PROMPT } from '../family/settings/password-source.js'
+import { type AdminPasswordFlag, PROMPT_SOURCE } from '../family/settings/password-source.js'
 import { HSM_PORTS } from '../hsm/client-config/installation.js'
 import { findProgram } from '../hsm/driver/program.js'
 import { findUnreachable } from '../hsm/driver/routes.js'
@@ -146,7 +146,7 @@ export class SelftestRun {
       region,
       profile: profile ?? undefined,
       admin,
-      adminPassword: PROMPT,
+      adminPassword: PROMPT_SOURCE,
     }))
     const passwords = new AdminPasswords('test cluster', clusters, adminPasswords, {
       aws,

@@ -16,7 +16,7 @@ import { clearAdminRefusal, logInAdmin, requireAdminAllowed } from '../family/lo
 import type { AdminLoginCluster, AdminScope } from '../family/logins/admin-scope.js'
 import { readAdminPasswords, readAdminState } from '../family/logins/admin-state.js'
 import { needsNewPassphrase } from '../family/logins/login.js'
-import { type AdminPasswordFlag, PROMPT } from '../family/settings/password-source.js'
+import { type AdminPasswordFlag, PROMPT_SOURCE } from '../family/settings/password-source.js'
 import { liveLease } from '../family/state/lease.js'
 import type { StoredState } from '../family/state/stored-state.js'
 import type { HsmSession, UserListing } from '../hsm/api/hsm-client.js'
@@ -81,7 +81,7 @@ export class ActingAdmins {
     const listed = clusters.find((cluster) => cluster.clusterId === clusterId)
     const member = family?.settings.members.find((cluster) => cluster.clusterId === clusterId)
     const admin = this.options.admin ?? adminOf(family, clusterId)
-    const adminPassword = member?.admin.name === admin.name ? member.adminPassword : PROMPT
+    const adminPassword = member?.admin.name === admin.name ? member.adminPassword : PROMPT_SOURCE
     const identity = { profile: listed?.profile ?? undefined, roleArn: listed?.roleArn }
     const state = this.#states.get(region) ?? null
     const targets = this.clones.targets.filter((target) => target.clusterId === clusterId)

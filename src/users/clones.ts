@@ -16,14 +16,14 @@ import { inactiveHsmError, inactiveHsms } from '../core/model/active.js'
 import { type Cluster, formatClusterRef } from '../core/model/cluster.js'
 import { Skip } from '../core/model/skip.js'
 import type { Secret } from '../core/text/secret.js'
-import { chooseClusters, type NamedClusters } from '../discovery/choose-clusters.js'
+import { type ClusterSelector, chooseClusters } from '../discovery/choose-clusters.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { CommandScope } from '../family/next-step/user-steps.js'
 import {
   isSecretName,
   type PasswordSource,
+  type PasswordSpec,
   readPassword,
-  type WhichPassword,
 } from '../family/settings/password-source.js'
 import { type HsmClient, readUsers, type UserListing } from '../hsm/api/hsm-client.js'
 import { activeTargets, type Target } from '../hsm/api/target.js'
@@ -56,7 +56,7 @@ export interface ClonesContext extends CommandScope {
    * Returns a function that gives a user's password for a target. A secret's name is looked up in
    * that target's Region, and any other source is read only once.
    */
-  passwordsFrom(source: PasswordSource, which: WhichPassword): PasswordProvider
+  passwordsFrom(source: PasswordSource, which: PasswordSpec): PasswordProvider
 }
 
 /** Returns the password to try or to set on a target. */
@@ -74,7 +74,7 @@ interface ClonesOptions {
  * @throws {LockstepError} as `chooseClusters` does
  */
 export async function openClones(
-  from: FamilyContext | NamedClusters,
+  from: FamilyContext | ClusterSelector,
   { skip = Skip.NOTHING, transcript, otherFamilies = [] }: ClonesOptions = {},
 ): Promise<ClonesContext> {
   const { aws, io } = from
@@ -103,14 +103,14 @@ export async function openClones(
     return new LockstepCommand(name, { ...flags, ...clusters } as FlagsOf<Name>)
   }
 
-  function read(source: PasswordSource, which: WhichPassword, cluster: Cluster): Promise<Secret> {
+  function read(source: PasswordSource, which: PasswordSpec, cluster: Cluster): Promise<Secret> {
     const { region, profile, roleArn } = cluster
     if (family) return family.readPassword(source, which, region)
     const scope = { region, profile: profile ?? undefined, roleArn }
     return readPassword(source, { ...which, io, aws, scope })
   }
 
-  function passwordsFrom(source: PasswordSource, which: WhichPassword): PasswordProvider {
+  function passwordsFrom(source: PasswordSource, which: PasswordSpec): PasswordProvider {
     const passwords = new Map<Cluster, Promise<Secret>>()
     return ({ clusterId }) => {
       const targetCluster = clusters.find((candidate) => candidate.clusterId === clusterId)

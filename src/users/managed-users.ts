@@ -20,7 +20,7 @@ import {
 } from '../family/regions/region.js'
 import { credentialsOf, includesCredential } from '../family/secrets/credentials.js'
 import { readSecrets } from '../family/secrets/published-secret.js'
-import { desiredGeneration, hasUser, isKnown } from '../family/state/history.js'
+import { desiredGeneration, hasPasswordFor, isKnownCredential } from '../family/state/history.js'
 import type { Target } from '../hsm/api/target.js'
 import type { SyncDestination } from '../hsm/users/copy-rules.js'
 import { canLogIn } from '../hsm/users/listed-users.js'
@@ -142,7 +142,7 @@ async function findPasswordHolder(
       .map(({ action }) => action)
     if (actions.length === 0 && region !== from?.region) continue
     const state = await family.states.read(region)
-    if (hasUser(state.document, user)) return `the state of ${name}`
+    if (hasPasswordFor(state.document, user)) return `the state of ${name}`
     // Before the first rotation, only a secret says which password applications use.
     const secrets = actions.includes('overwrite') ? await readSecrets(family, region) : []
     const holder = secrets.find(({ credential }) => credential && sameUser(credential.user, user))
@@ -159,7 +159,7 @@ function isNewToFamily(
 ): boolean {
   if (regions.length === 0 || settings.repairedBy !== 'repair') return false
   const history = historyOf(regions)
-  if (hasUser(history, credential.user)) return !isKnown(history, credential)
+  if (hasPasswordFor(history, credential.user)) return !isKnownCredential(history, credential)
   return !includesCredential(publishedAnywhere(settings, regions), credential)
 }
 

@@ -4,7 +4,7 @@ import { catchExpected, LockstepError, withoutErrors } from '../core/errors/erro
 import type { Step } from '../core/errors/step.js'
 import { findUser, formatUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
-import { logIn, refusedError } from '../family/logins/login.js'
+import { logIn, loginRefusedError } from '../family/logins/login.js'
 import { type TriedListing, userFlagOf } from '../family/next-step/user-steps.js'
 import type { PasswordSource } from '../family/settings/password-source.js'
 import { indicatesBadPassword, type UserListing } from '../hsm/api/hsm-client.js'
@@ -134,7 +134,7 @@ export async function tryLogin(
       await catchExpected(session.logout())
       return { ...listing, outcome: 'accepted' }
     }
-    const refusal = refusedError(target, credential, failure)
+    const refusal = loginRefusedError(target, credential, failure)
     // A login that failed for another reason must not lead to a step that replaces a password.
     if (!indicatesBadPassword(failure.words)) throw new LockstepError(refusal.code, refusal.text)
     return { ...listing, outcome: 'refused', refusal }

@@ -6,7 +6,7 @@ import { openAws } from '../../src/aws/open-aws.js'
 import { renderConfig } from '../../src/cli/views/config.js'
 import { writeConfig } from '../../src/config-generation/write-config.js'
 import { parseClusterRef } from '../../src/core/model/cluster.js'
-import type { NamedClusters } from '../../src/discovery/choose-clusters.js'
+import type { ClusterSelector } from '../../src/discovery/choose-clusters.js'
 import { openFamily } from '../../src/family/context/family.js'
 import { parseSettings } from '../../src/family/settings/settings-file.js'
 import { expectScreen, textOf } from '../assertions/screens.js'
@@ -27,7 +27,7 @@ beforeEach(() => {
 afterEach(() => nock.cleanAll())
 afterAll(() => nock.restore())
 
-function named(...refs: string[]): NamedClusters {
+function named(...refs: string[]): ClusterSelector {
   return { aws, io, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
 }
 

@@ -5,7 +5,7 @@ import { describeClusters } from '../../src/aws/cloudhsm.js'
 import { openAws } from '../../src/aws/open-aws.js'
 import { renderClusters } from '../../src/cli/views/clusters.js'
 import { parseClusterRef } from '../../src/core/model/cluster.js'
-import { chooseClusters, type NamedClusters } from '../../src/discovery/choose-clusters.js'
+import { type ClusterSelector, chooseClusters } from '../../src/discovery/choose-clusters.js'
 import { discoverClusters, searchProfiles } from '../../src/discovery/discover.js'
 import { errorOf } from '../assertions/errors.js'
 import { expectScreen } from '../assertions/screens.js'
@@ -27,7 +27,7 @@ beforeEach(() => {
 afterEach(() => nock.cleanAll())
 afterAll(() => nock.restore())
 
-function named(...refs: string[]): NamedClusters {
+function named(...refs: string[]): ClusterSelector {
   return { aws, io, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
 }
 

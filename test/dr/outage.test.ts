@@ -7,7 +7,7 @@ import type { RegionName } from '../../src/core/ids.js'
 import { Secret } from '../../src/core/text/secret.js'
 import type { FailbackRequest } from '../../src/dr/failback/failback.js'
 import type { FailoverRequest } from '../../src/dr/failover/family-failover.js'
-import { COPY_BY_HAND } from '../../src/family/keys/key-findings.js'
+import { COPY_BY_HAND_REMEDY } from '../../src/family/keys/key-findings.js'
 import { exitCodeFor } from '../../src/family/results/command-result.js'
 import { syncKeys } from '../../src/key-sync/sync-keys.js'
 import { rotateAdmins } from '../../src/rotation/rotate-admins.js'
@@ -393,7 +393,7 @@ describe('a failback', () => {
     world.hsms.makeKey(US, 'new', { seed: 'another key' })
     const { outcome, error } = await runFailback(world)
     expect(outcome).toBe('paused')
-    expect(error?.remedy?.instruction).toEqual(COPY_BY_HAND)
+    expect(error?.remedy?.instruction).toEqual(COPY_BY_HAND_REMEDY)
   })
 
   test('lists the keys of a family that had published no password', async () => {

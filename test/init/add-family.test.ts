@@ -4,7 +4,7 @@ import nock from 'nock'
 import type { Aws } from '../../src/aws/aws.js'
 import { openAws } from '../../src/aws/open-aws.js'
 import { parseClusterRef } from '../../src/core/model/cluster.js'
-import type { NamedClusters } from '../../src/discovery/choose-clusters.js'
+import type { ClusterSelector } from '../../src/discovery/choose-clusters.js'
 import { readSettingsFile } from '../../src/family/settings/settings-file.js'
 import { addFamily } from '../../src/init/add-family.js'
 import { errorOf } from '../assertions/errors.js'
@@ -25,7 +25,7 @@ beforeEach(() => {
 afterEach(() => nock.cleanAll())
 afterAll(() => nock.restore())
 
-function namedClusters(...refs: string[]): NamedClusters {
+function namedClusters(...refs: string[]): ClusterSelector {
   return { aws, io, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { Secret } from '../../src/core/text/secret.js'
-import { PROMPT } from '../../src/family/settings/password-source.js'
+import { PROMPT_SOURCE } from '../../src/family/settings/password-source.js'
 import { errorOf } from '../assertions/errors.js'
 import { stepText } from '../assertions/screens.js'
 import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
@@ -19,7 +19,7 @@ import { rotatedWorld, World } from '../world/world.js'
 
 const TYPO = new Secret('TEST-mistyped')
 const EMPTY_ANSWER = new Secret('')
-const TYPED_ADMIN = { adminPasswords: [{ clusterId: null, source: PROMPT }] }
+const TYPED_ADMIN = { adminPasswords: [{ clusterId: null, source: PROMPT_SOURCE }] }
 const AT_A_TERMINAL = { asksForCurrent: true }
 
 describe.each([false, true])("the admin's typed password, with admin-state: %s", (secondAdmin) => {
@@ -129,7 +129,7 @@ test.each([
 ])('if a typed password is refused, a repair offers to set it only without alternate: %s', async (alternate) => {
   const world = new World({ alternate })
   world.typed.push(TYPO, TYPO)
-  const currentPasswords = [{ user: USER, source: PROMPT }]
+  const currentPasswords = [{ user: USER, source: PROMPT_SOURCE }]
   const { remedy } = await errorOf(world.change('repair', { currentPasswords }))
   expect(stepText(remedy).includes('--new-password')).toBe(!alternate)
 })

@@ -8,7 +8,7 @@ import type { Credential } from '../../src/core/model/password.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import type { UserPasswordFlag } from '../../src/family/context/given-passwords.js'
 import { FailedResult } from '../../src/family/results/command-result.js'
-import { PROMPT } from '../../src/family/settings/password-source.js'
+import { PROMPT_SOURCE } from '../../src/family/settings/password-source.js'
 import { type KeySyncResult, type SyncedKey, syncKeys } from '../../src/key-sync/sync-keys.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/model/change.js'
 import { rotateAdmins } from '../../src/rotation/rotate-admins.js'
@@ -121,7 +121,7 @@ export async function runCommand(
     },
     currentPasswords: current.map((credential) => ({
       ...flagOf(credential),
-      ...(line.isTyped && { source: PROMPT }),
+      ...(line.isTyped && { source: PROMPT_SOURCE }),
     })),
     newPasswords: line.next?.map(flagOf),
   }

@@ -9,7 +9,7 @@ import type { Step } from '../../src/core/errors/step.js'
 import type { Io } from '../../src/core/io/io.js'
 import { Secret } from '../../src/core/text/secret.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
-import { PROMPT } from '../../src/family/settings/password-source.js'
+import { PROMPT_SOURCE } from '../../src/family/settings/password-source.js'
 import { openClones } from '../../src/users/clones.js'
 import { listUsers } from '../../src/users/list-users.js'
 import { setPassword } from '../../src/users/set-password.js'
@@ -200,7 +200,7 @@ class Person {
     const { flags } = command
     const user = parseUser(String(flags['user']))
     if (command.name === 'users verify') {
-      const { logins, errors, next } = await verifyUser(clones, { user, password: PROMPT })
+      const { logins, errors, next } = await verifyUser(clones, { user, password: PROMPT_SOURCE })
       return {
         summary: logins.map(({ outcome }) => outcome).join(),
         steps: [next],
@@ -211,13 +211,15 @@ class Person {
       user,
       to: flags['to'] as string[] | undefined,
       admin: flags['admin'] ? ({ type: 'CO', name: String(flags['admin']) } as const) : undefined,
-      adminPasswords: flags['admin-password'] ? [{ clusterId: null, source: PROMPT }] : undefined,
+      adminPasswords: flags['admin-password']
+        ? [{ clusterId: null, source: PROMPT_SOURCE }]
+        : undefined,
       confirm: async () => true,
     }
     const { sent, error, next } =
       command.name === 'users sync'
         ? await syncUser(clones, { ...request, from: String(flags['from']) })
-        : await setPassword(clones, { ...request, password: PROMPT })
+        : await setPassword(clones, { ...request, password: PROMPT_SOURCE })
     return {
       summary: `${JSON.stringify(sent)} ${error?.text.headline ?? 'done'}`,
       steps: [next],

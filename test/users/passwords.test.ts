@@ -4,7 +4,7 @@ import { renderPasswordPlan, renderPasswordResult } from '../../src/cli/views/us
 import { renderVerification } from '../../src/cli/views/users.js'
 import { catchExpected } from '../../src/core/errors/errors.js'
 import { Secret } from '../../src/core/text/secret.js'
-import { PROMPT } from '../../src/family/settings/password-source.js'
+import { PROMPT_SOURCE } from '../../src/family/settings/password-source.js'
 import { openClones } from '../../src/users/clones.js'
 import { type SetPasswordRequest, setPassword } from '../../src/users/set-password.js'
 import { verifyUser } from '../../src/users/verify-user.js'
@@ -221,8 +221,8 @@ describe('users set-password', () => {
     const world = newWorld({ secondAdmin })
     world.typed.push(OTHER_PASSWORD, new Secret('TEST-mistyped'), ADMIN_PASSWORD)
     await runSetPassword(world, {
-      password: PROMPT,
-      adminPasswords: [{ clusterId: null, source: PROMPT }],
+      password: PROMPT_SOURCE,
+      adminPasswords: [{ clusterId: null, source: PROMPT_SOURCE }],
     })
     expect(accepts(world, OTHER_PASSWORD)).toBe(true)
   })
@@ -317,8 +317,8 @@ test.each([
   world.typed.push(ADMIN_PASSWORD, ...typed)
   const { code } = await errorOf(
     runSetPassword(world, {
-      password: PROMPT,
-      adminPasswords: [{ clusterId: null, source: PROMPT }],
+      password: PROMPT_SOURCE,
+      adminPasswords: [{ clusterId: null, source: PROMPT_SOURCE }],
     }),
   )
   expect(code).toBe('PASSWORD_UNUSABLE')
@@ -349,7 +349,7 @@ describe('the last login before a lock', () => {
     setFailures(world, ADMIN, US, 3)
     world.typed.push(new Secret('TEST-mistyped-1'), new Secret('TEST-mistyped-2'))
     const error = await errorOf(
-      runSetPassword(world, { adminPasswords: [{ clusterId: null, source: PROMPT }] }),
+      runSetPassword(world, { adminPasswords: [{ clusterId: null, source: PROMPT_SOURCE }] }),
     )
     expect(error.code).toBe('APPROVAL_NEEDED')
     expect(world.hsms.accept(ADMIN, ADMIN_PASSWORD)).toBe(true)

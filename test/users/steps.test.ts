@@ -4,7 +4,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/core/text/secret.js'
-import { PROMPT } from '../../src/family/settings/password-source.js'
+import { PROMPT_SOURCE } from '../../src/family/settings/password-source.js'
 import { openClones } from '../../src/users/clones.js'
 import { listUsers } from '../../src/users/list-users.js'
 import { type SetPasswordRequest, setPassword } from '../../src/users/set-password.js'
@@ -143,7 +143,7 @@ describe("an admin's password that one HSM refuses", () => {
     world.hsms.setPassword(ADMIN, OTHER_PASSWORD, US_1)
     world.typed.push(ADMIN_PASSWORD, ADMIN_PASSWORD)
     const { remedy } = await errorOf(
-      runSetPassword(world, { adminPasswords: [{ clusterId: null, source: PROMPT }] }),
+      runSetPassword(world, { adminPasswords: [{ clusterId: null, source: PROMPT_SOURCE }] }),
     )
     expect(commandsIn(remedy)).toEqual(['lockstep users verify payments --user CO:admin'])
     expect(world.calls.matching({ name: 'login' })).toHaveLength(1)

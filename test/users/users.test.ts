@@ -3,7 +3,7 @@ import { renderSteps } from '../../src/cli/views/step.js'
 import { renderSyncPlan, renderSyncResult } from '../../src/cli/views/user-change.js'
 import { renderUsers } from '../../src/cli/views/users.js'
 import { Secret } from '../../src/core/text/secret.js'
-import { PROMPT } from '../../src/family/settings/password-source.js'
+import { PROMPT_SOURCE } from '../../src/family/settings/password-source.js'
 import { openClones } from '../../src/users/clones.js'
 import { listUsers } from '../../src/users/list-users.js'
 import { syncUser, type UserSyncRequest } from '../../src/users/sync-user.js'
@@ -188,7 +188,7 @@ describe('users sync', () => {
     expect(await refusalCodeOf(world, { adminPasswords })).toBe('ADMIN_REFUSED')
     expect(world.calls.matching({ name: 'login' })).toHaveLength(1)
     world.typed.push(ADMIN_PASSWORD)
-    await sync(world, { adminPasswords: [{ clusterId: null, source: PROMPT }] })
+    await sync(world, { adminPasswords: [{ clusterId: null, source: PROMPT_SOURCE }] })
     expect((await sync(world)).outcome).toBe('done')
   })
 

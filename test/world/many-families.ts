@@ -3,7 +3,7 @@ import type { Skip } from '../../src/core/model/skip.js'
 import { Families } from '../../src/family/context/families.js'
 import {
   type FamilyContext,
-  type OpenOptions,
+  type OpenFamilyOptions,
   openFamily,
 } from '../../src/family/context/family.js'
 import type { ClusterSettings, FamilySettings } from '../../src/family/settings/settings.js'
@@ -47,9 +47,9 @@ export function manyFamilies(clustersOf: Record<string, number[]>, layout: Layou
     worldFamily: FamilyContext,
     names: readonly string[],
     skip?: Skip,
-    options?: OpenOptions,
+    options?: OpenFamilyOptions,
   ) {
-    async function openOne(name: string, shared: OpenOptions) {
+    async function openOne(name: string, shared: OpenFamilyOptions) {
       const services = {
         aws: worldFamily.aws,
         clock: worldFamily.clock,

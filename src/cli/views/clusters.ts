@@ -2,7 +2,7 @@ import { ExternalCommand, LockstepCommand } from '../../core/errors/command.js'
 import type { Step } from '../../core/errors/step.js'
 import { activeHsms, type Cluster, flagsForClones, isCold } from '../../core/model/cluster.js'
 import { pluralize } from '../../core/text/format.js'
-import { type Discovery, formatFailures } from '../../discovery/discover.js'
+import { type Discovery, formatRegionFailures } from '../../discovery/discover.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, Table, warnings } from '../render/blocks.js'
 import { joinText, paint, type Text } from '../render/style.js'
@@ -37,7 +37,7 @@ export function renderClusters(
     ],
     verbose && hsmTable(discovery.clusters),
     verbose && `Searched ${searched.join(', ')}.`,
-    warnings(...formatFailures(failures), ...unseenOrigins.map(({ message }) => message)),
+    warnings(...formatRegionFailures(failures), ...unseenOrigins.map(({ message }) => message)),
     renderSteps(...failures.map(({ error }) => error.remedy), stepAfterSearch(discovery, knownIds)),
   )
 }

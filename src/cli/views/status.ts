@@ -13,7 +13,7 @@ import type {
   RegionStatus,
   Status,
 } from '../../family/regions/status.js'
-import { WORST_FIRST } from '../../family/regions/status.js'
+import { STATES_WORST_FIRST } from '../../family/regions/status.js'
 import type { ChangingKind } from '../../family/state/document.js'
 import type { StatusWithStep } from '../../status/status-report.js'
 import type { Block } from '../render/blocks.js'
@@ -96,7 +96,7 @@ function subjectOf(families: readonly Status[]): string {
 
 /** Sorts families so that the one whose step is the most urgent comes last. */
 export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[] {
-  const order = ['current', ...WORST_FIRST.toReversed()]
+  const order = ['current', ...STATES_WORST_FIRST.toReversed()]
   // A failback can wait, but not a Region that may have just been lost.
   const rankOf = ({ state, outage }: Status) =>
     order.indexOf(state) + (outage || state === 'unknown' ? order.length : 0)

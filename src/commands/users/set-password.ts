@@ -2,7 +2,7 @@ import { clusterFlags } from '../../cli/clusters-command.js'
 import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../cli/flags.js'
 import { passwordFlag, UsersCommand, userChangeFlags, userFlag } from '../../cli/users-command.js'
 import { renderPasswordPlan, renderPasswordResult } from '../../cli/views/user-change.js'
-import { PROMPT } from '../../family/settings/password-source.js'
+import { PROMPT_SOURCE } from '../../family/settings/password-source.js'
 import { setPassword } from '../../users/set-password.js'
 
 const VIEWS = {
@@ -38,7 +38,7 @@ export default class UsersSetPassword extends UsersCommand {
     const { args, flags } = await this.parse(UsersSetPassword)
     const {
       user,
-      password = PROMPT,
+      password = PROMPT_SOURCE,
       to,
       admin,
       'admin-password': adminPasswords,

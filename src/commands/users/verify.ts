@@ -3,7 +3,7 @@ import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../cli/fl
 import { passwordFlag, UsersCommand, userFlag } from '../../cli/users-command.js'
 import { renderVerification } from '../../cli/views/users.js'
 import { EXIT } from '../../core/errors/errors.js'
-import { PROMPT } from '../../family/settings/password-source.js'
+import { PROMPT_SOURCE } from '../../family/settings/password-source.js'
 import { isFailedLogin, type UserVerification, verifyUser } from '../../users/verify-user.js'
 
 /** Runs `lockstep users verify`, which tries one password once on each HSM or cluster. */
@@ -27,7 +27,7 @@ export default class UsersVerify extends UsersCommand {
 
   async run(): Promise<UserVerification> {
     const { args, flags } = await this.parse(UsersVerify)
-    const { user, password = PROMPT } = flags
+    const { user, password = PROMPT_SOURCE } = flags
     const result = await verifyUser(await this.openClones(args.family, flags), { user, password })
     this.print(...renderVerification(result))
     if (result.logins.some(isFailedLogin)) process.exitCode = EXIT.doneWithIssues

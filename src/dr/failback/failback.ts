@@ -17,7 +17,7 @@ import { toStep } from '../../family/next-step/to-step.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { readRegions } from '../../family/regions/read-family.js'
 import { lostRegions, outageOf, readableRegions } from '../../family/regions/region.js'
-import { computeStatus, interruptedIn, type Status } from '../../family/regions/status.js'
+import { computeStatus, type Status, unfinishedKindIn } from '../../family/regions/status.js'
 import {
   type FailedResult,
   toCommandResult,
@@ -120,7 +120,7 @@ async function planFailback(
   const rejoin = new FailbackRejoin(outage, returning, request)
   const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, rejoin, flags })
   const plan = await planChange(family, kind, { ...request, skip }, allRegions)
-  return { plan, rejoin, lost: outage.lost, interrupted: interruptedIn(regions) }
+  return { plan, rejoin, lost: outage.lost, interrupted: unfinishedKindIn(regions) }
 }
 
 function notFailedOverResult({ settings }: FamilyContext): FailbackResult {

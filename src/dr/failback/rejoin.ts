@@ -20,7 +20,7 @@ import { isoTime } from '../../core/io/clock.js'
 import { formatList, pluralize } from '../../core/text/format.js'
 import { UntrustedText } from '../../core/text/printable.js'
 import type { MissingKey } from '../../family/keys/compare-keys.js'
-import { CHECK_KEY_USERS, COPY_BY_HAND } from '../../family/keys/key-findings.js'
+import { CHECK_KEY_USERS_REMEDY, COPY_BY_HAND_REMEDY } from '../../family/keys/key-findings.js'
 import { formatKey, isOwnedBy } from '../../family/keys/keys.js'
 import { type Finding, Findings } from '../../family/results/findings.js'
 import { hasAllCredentials } from '../../family/secrets/credentials.js'
@@ -226,13 +226,13 @@ function remedyForUnsyncedKeys(
   unsyncedKeys: readonly SyncedKey[],
 ): Step | null {
   if (unsyncedKeys.some(({ result }) => result === 'failed'))
-    return { instruction: CHECK_KEY_USERS }
+    return { instruction: CHECK_KEY_USERS_REMEDY }
   // A key that only `--yes` has held back has no blocker here, and a person can confirm its copy.
   const blocked = gaps.flatMap((gap) => (gap.kind === 'missing' && gap.blocker ? gap.key : []))
   const isBlocked = unsyncedKeys.some((key) =>
     blocked.some(({ reference }) => reference === key.reference),
   )
-  return isBlocked ? { instruction: COPY_BY_HAND } : null
+  return isBlocked ? { instruction: COPY_BY_HAND_REMEDY } : null
 }
 
 /** Tells whether a key belongs to one of the family's users that can't log in on both clusters. */

@@ -16,7 +16,7 @@ import { activeHsms } from '../../core/model/cluster.js'
 import { Skip } from '../../core/model/skip.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import type { KeyListing } from '../../family/keys/compare-keys.js'
-import { interruptedIn } from '../../family/regions/status.js'
+import { unfinishedKindIn } from '../../family/regions/status.js'
 import type { CommandResult, FailedResult } from '../../family/results/command-result.js'
 import { toCommandResult } from '../../family/results/command-result.js'
 import type { ClusterSettings } from '../../family/settings/settings.js'
@@ -125,7 +125,7 @@ export class FamilyFailover {
     /** The last check of each remaining Region. */
     public checked: readonly TimedRegionHealth[],
   ) {
-    this.interrupted = interruptedIn(readableRegionsByName(checked).values())
+    this.interrupted = unfinishedKindIn(readableRegionsByName(checked).values())
     this.toStart = chooseRegionsToStart(checked, request)
   }
 

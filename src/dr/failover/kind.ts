@@ -13,7 +13,7 @@ import {
   desiredGeneration,
   fallbackGeneration,
   generationById,
-  isKnown,
+  isKnownCredential,
 } from '../../family/state/history.js'
 import { BASE_KIND } from '../../rotation/kinds/base.js'
 import type { ListedRegion } from '../../rotation/model/change-context.js'
@@ -71,7 +71,7 @@ function needsFailover(
   // can.
   const isForeign = context.family.states.isForeign(region.name)
   const isConfirmedBySecret = region.secrets.some(
-    ({ credential }) => credential && isKnown(region.state.document, credential),
+    ({ credential }) => credential && isKnownCredential(region.state.document, credential),
   )
   if (isForeign && !isConfirmedBySecret) return false
   if (started.includes(region.name)) return true

@@ -9,7 +9,7 @@ import type { Target } from '../../hsm/api/target.js'
 import {
   type AdminPasswordFlag,
   type PasswordSource,
-  type ReadOptions,
+  type ReadPasswordOptions,
   readPassword,
 } from '../settings/password-source.js'
 import type { ClusterSettings } from '../settings/settings.js'
@@ -56,7 +56,10 @@ export class AdminPasswords {
     private readonly name: string,
     private readonly clusters: readonly AdminCluster[],
     private readonly flags: readonly AdminPasswordFlag[],
-    private readonly readers: Pick<ReadOptions, 'io' | 'aws' | 'runShell' | 'init' | 'mayBeEmpty'>,
+    private readonly readers: Pick<
+      ReadPasswordOptions,
+      'io' | 'aws' | 'runShell' | 'init' | 'mayBeEmpty'
+    >,
     private readonly cache = new AdminLoginCache(),
   ) {}
 
@@ -69,7 +72,7 @@ export class AdminPasswords {
    * Tells whether `--admin-password CLUSTER=SOURCE` names this cluster. Such a password is tried
    * before those in `admin-state`.
    */
-  wasGiven(clusterId: ClusterId): boolean {
+  hasFlagFor(clusterId: ClusterId): boolean {
     return this.flags.some((flag) => flag.clusterId === clusterId)
   }
 

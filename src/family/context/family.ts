@@ -27,9 +27,9 @@ import { openClient } from '../../hsm/open-client.js'
 import {
   type AdminPasswordFlag,
   type PasswordSource,
-  type ReadOptions,
+  type PasswordSpec,
+  type ReadPasswordOptions,
   readPassword,
-  type WhichPassword,
 } from '../settings/password-source.js'
 import {
   type ClusterSettings,
@@ -61,7 +61,7 @@ interface IncidentFlags {
 const RECORDED: readonly CommandName[] = ['dr failover', 'dr failback']
 
 /** Options that apply to one run only, and so aren't in lockstep.yaml. */
-export interface OpenOptions extends Partial<GlobalFlags> {
+export interface OpenFamilyOptions extends Partial<GlobalFlags> {
   /** Whether the command works on several families, and on all of the file. */
   readonly isWholeFile?: boolean
   /** What a command that keeps a record was given, and the next steps repeat. */
@@ -80,7 +80,7 @@ export interface OpenOptions extends Partial<GlobalFlags> {
 export function openFamily(
   settings: FamilySettings,
   io: Io,
-  options: OpenOptions = {},
+  options: OpenFamilyOptions = {},
 ): FamilyContext {
   const clusterIds: string[] = settings.members.map(({ clusterId }) => clusterId)
   for (const { clusterId } of options.adminPasswords ?? []) {
@@ -118,7 +118,7 @@ export class FamilyContext {
   constructor(
     readonly settings: FamilySettings,
     readonly io: GuardedIo,
-    private readonly options: OpenOptions & { adminLoginCache: AdminLoginCache },
+    private readonly options: OpenFamilyOptions & { adminLoginCache: AdminLoginCache },
     /** The clusters that AWS last listed, by `scopeKey`, including those outside the family. */
     private readonly listings = new Map<string, readonly Cluster[]>(),
   ) {
@@ -148,7 +148,7 @@ export class FamilyContext {
   }
 
   /** Opens the file's other families that log in on this cluster as the same admin. */
-  sharingAdmin({
+  openFamiliesSharingAdmin({
     clusterId,
     admin,
   }: Pick<ClusterSettings, 'clusterId' | 'admin'>): FamilyContext[] {
@@ -228,7 +228,7 @@ export class FamilyContext {
    * Reads a password, and checks that an HSM could have it. A secret that is given by name is
    * looked up in `region`.
    */
-  readPassword(source: PasswordSource, which: WhichPassword, region: RegionName): Promise<Secret> {
+  readPassword(source: PasswordSource, which: PasswordSpec, region: RegionName): Promise<Secret> {
     return readPassword(source, { ...which, ...this.#readers, scope: this.scopeOf(region) })
   }
 
@@ -270,7 +270,7 @@ export class FamilyContext {
     return name === 'rotate resume' && recorded?.all === true
   }
 
-  get #readers(): Pick<ReadOptions, 'io' | 'aws' | 'runShell'> {
+  get #readers(): Pick<ReadPasswordOptions, 'io' | 'aws' | 'runShell'> {
     return { io: this.io, aws: this.aws, runShell: this.options.services?.runShell }
   }
 

@@ -16,7 +16,7 @@ export interface UserPasswordFlag {
 }
 
 /** A password source, matched with the user whose password it gives. */
-export interface UserSource {
+export interface UserPasswordSource {
   readonly user: HsmUserRef
   readonly source: PasswordSource
   /**
@@ -51,7 +51,7 @@ export function matchUsers(
   given: readonly UserPasswordFlag[],
   users: readonly HsmUserRef[],
   implied: readonly HsmUserRef[] = users,
-): UserSource[] {
+): UserPasswordSource[] {
   return given.flatMap(({ user: typed, source }) => {
     const matches =
       typed === null ? implied : users.filter(({ name }) => sameName(name, userName(typed)))
@@ -75,7 +75,7 @@ export function matchUsers(
  */
 export async function readCredentials(
   family: FamilyContext,
-  sources: readonly UserSource[],
+  sources: readonly UserPasswordSource[],
   which: 'current' | 'new',
   region = family.settings.members[0].region,
 ): Promise<GivenCredential[]> {

@@ -11,13 +11,13 @@ import type { Clock } from '../../core/io/clock.js'
 import type { Io } from '../../core/io/io.js'
 import type { Cluster } from '../../core/model/cluster.js'
 import type { Secret } from '../../core/text/secret.js'
-import { type ReadOptions, readSource } from '../settings/password-source.js'
+import { type ReadPasswordOptions, readSource } from '../settings/password-source.js'
 import type { FamilySettings } from '../settings/settings.js'
 import type { StateBackend } from '../state/backend.js'
 import { FileBackend } from '../state/file-backend.js'
 import { FileKey, requireNewStateKey } from '../state/file-key.js'
 import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
-import { NewerFormat, StoredState } from '../state/stored-state.js'
+import { NewerFormatError, StoredState } from '../state/stored-state.js'
 
 /** The parts of a `FamilyContext` that its states need. */
 interface StateDependencies {
@@ -43,7 +43,7 @@ export class FamilyStates {
 
   constructor(
     private readonly family: StateDependencies,
-    private readonly readers: Pick<ReadOptions, 'io' | 'aws' | 'runShell'>,
+    private readonly readers: Pick<ReadPasswordOptions, 'io' | 'aws' | 'runShell'>,
   ) {}
 
   /**
@@ -68,7 +68,7 @@ export class FamilyStates {
   /**
    * Reads a Region's state, even if it's damaged or foreign. This needn't wait for the clusters to
    * be listed. Once they are, check the state with `requireNotForeign` and `damageError`.
-   * @throws {NewerFormat}
+   * @throws {NewerFormatError}
    */
   async readUnchecked(region: RegionName): Promise<StoredState> {
     const { family } = this
@@ -76,7 +76,7 @@ export class FamilyStates {
     try {
       return new StoredState(region, backend, family.clock, await backend.read())
     } catch (error) {
-      throw error instanceof NewerFormat
+      throw error instanceof NewerFormatError
         ? error.withRemedy(remedyForForgery(family, region))
         : error
     }

@@ -8,7 +8,7 @@ import { type HsmUserRef, sameName, sameUser } from '../../core/model/hsm-user.j
 import { formatList } from '../../core/text/format.js'
 import type { TokenKey } from '../../hsm/api/hsm-client.js'
 import type { ClusterSettings, FamilySettings } from '../settings/settings.js'
-import { findUnusable, isOwnedBy, isPublic, subtract, userNamesOf } from './keys.js'
+import { findUnusableKeys, isOwnedBy, isPublicKey, subtractKeys, userNamesOf } from './keys.js'
 
 /** The keys that a user sees on one cluster. They include every user's public keys. */
 export interface KeyListing {
@@ -29,7 +29,7 @@ export interface MissingKey {
   readonly from: ClusterSettings
   readonly to: ClusterSettings
   /** All the family's keys on `from`, which a listing of `to` is compared with after the copy. */
-  readonly among: readonly TokenKey[]
+  readonly sourceKeys: readonly TokenKey[]
   /** Why lockstep won't copy it, as a fragment without a full stop. Null if it can be copied. */
   readonly blocker: string | null
   /** False if the key may be there after all, since no user that would see it was listed there. */
@@ -124,7 +124,7 @@ function keysByCluster(settings: FamilySettings, listings: readonly KeyListing[]
       isOnEveryHsm: same.some(({ isOnEveryHsm }) => isOnEveryHsm),
     }))
     const own = seen.filter(
-      (key) => !isPublic(key) || settings.users.some((user) => isOwnedBy(key, user)),
+      (key) => !isPublicKey(key) || settings.users.some((user) => isOwnedBy(key, user)),
     )
     return { cluster: alike[0].cluster, listings: alike, seen, own }
   })
@@ -143,7 +143,7 @@ function findMissing(sources: readonly ClusterKeys[], here: ClusterKeys): Missin
     const findConflict = conflictsWith(known, source)
     const present = new Set(whole.map(originOf))
     const namesakes = groupBy(source.seen, nameOfKey)
-    for (const key of subtract(source.own, whole)) {
+    for (const key of subtractKeys(source.own, whole)) {
       // `findDifferent` reports a key that is there under another label.
       if (present.has(originOf(key))) continue
       const viewers = userNamesOf(key)
@@ -152,10 +152,10 @@ function findMissing(sources: readonly ClusterKeys[], here: ClusterKeys): Missin
         key,
         from: source.cluster,
         to: here.cluster,
-        among: source.own,
+        sourceKeys: source.own,
         blocker: findConflict(key) ?? describeAbsentOwner(key, [source, here]),
         isCertain:
-          isPublic(key) || viewers.length === 0 || viewers.some((name) => isListed(here, name)),
+          isPublicKey(key) || viewers.length === 0 || viewers.some((name) => isListed(here, name)),
         repeatsLabel: key.label !== '' && namesakes.get(nameOfKey(key))?.length !== 1,
       })
     }
@@ -233,7 +233,7 @@ function findUnshared(
 
   const anywhere = all.filter((other) => sameUser(other.user, user)).flatMap((other) => other.keys)
   const needed = new Set(anywhere.map(({ identity }) => identity))
-  return findUnusable(here.own, keys, user)
+  return findUnusableKeys(here.own, keys, user)
     .filter((key) => key.isOnEveryHsm && (alternate || needed.has(key.identity)))
     .map((key) => ({ kind: 'unshared', key, to: here.cluster, user, sharedBy: sharedBy(key) }))
 }
@@ -245,7 +245,7 @@ function findUnshared(
  */
 function findKeyless({ cluster, listings, seen }: ClusterKeys): KeylessUser[] {
   const published = listings.find(({ isInactive }) => !isInactive)
-  if (published === undefined || !seen.every(isPublic)) return []
+  if (published === undefined || !seen.every(isPublicKey)) return []
   return [{ kind: 'keyless', to: cluster, user: published.user }]
 }
 
@@ -259,7 +259,7 @@ function findKeyless({ cluster, listings, seen }: ClusterKeys): KeylessUser[] {
  * @param known the destination's keys
  */
 function conflictsWith(known: readonly TokenKey[], source: ClusterKeys) {
-  const strangers = subtract(known, source.seen)
+  const strangers = subtractKeys(known, source.seen)
   const references = new Set(strangers.map(({ reference }) => reference))
   const names = new Set(strangers.filter(({ label }) => label !== '').map(nameOfKey))
   const partial = known.filter(({ isOnEveryHsm }) => !isOnEveryHsm)

@@ -11,15 +11,15 @@ import type { DifferentKey, KeyGap, MissingKey, UnsharedKey } from './compare-ke
 import { formatKey } from './keys.js'
 
 /** The remedy for keys that lockstep won't copy. */
-export const COPY_BY_HAND =
+export const COPY_BY_HAND_REMEDY =
   'Compare the keys in CloudHSM CLI. As their owner, copy those that you need, and delete those that are meant to be gone.'
 
 /** The remedy for keys whose copy an HSM has refused. */
-export const CHECK_KEY_USERS = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`
+export const CHECK_KEY_USERS_REMEDY = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`
 
 /** Adds one finding for each group of gaps that differ only in their key. */
-export function reportGaps(findings: Findings, gaps: readonly KeyGap[]): void {
-  for (const alike of groupBy(gaps, groupOf).values()) {
+export function reportKeyGaps(findings: Findings, gaps: readonly KeyGap[]): void {
+  for (const alike of groupBy(gaps, gapGroupId).values()) {
     const [gap] = alike
     const keys = alike.flatMap((one) => ('key' in one ? one.key : []))
     if (gap.kind === 'missing') reportMissing(findings, gap, keys)
@@ -36,7 +36,7 @@ export function keysDetail(keys: readonly TokenKey[]): Listing {
 }
 
 /** Returns a text that is the same for gaps that one sentence can describe. */
-export function groupOf(gap: KeyGap): string {
+export function gapGroupId(gap: KeyGap): string {
   const place = `${gap.kind} ${gap.to.clusterId}`
   if (gap.kind === 'missing')
     return `${place} ${gap.from.clusterId} ${gap.blocker} ${gap.isCertain} ${gap.repeatsLabel}`
@@ -54,8 +54,8 @@ function reportMissing(findings: Findings, gap: MissingKey, keys: readonly Token
       gap.repeatsLabel &&
       "Their labels wouldn't be unique there, so a sync with --yes holds them back.",
   )
-  if (!isCertain) findings.add('unknown', 'KEYS_UNKNOWN', message, COPY_BY_HAND)
-  else if (blocker !== null) findings.add('error', 'KEYS_MISSING', message, COPY_BY_HAND)
+  if (!isCertain) findings.add('unknown', 'KEYS_UNKNOWN', message, COPY_BY_HAND_REMEDY)
+  else if (blocker !== null) findings.add('error', 'KEYS_MISSING', message, COPY_BY_HAND_REMEDY)
   else findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: from.region })
 }
 

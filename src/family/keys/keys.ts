@@ -10,7 +10,7 @@ import type { TokenKey } from '../../hsm/api/hsm-client.js'
  * reference may mean another key in another cluster. Several keys can share an identity, so each key
  * in `others` matches only one key, and first the one with its own reference.
  */
-export function subtract(keys: readonly TokenKey[], others: readonly TokenKey[]): TokenKey[] {
+export function subtractKeys(keys: readonly TokenKey[], others: readonly TokenKey[]): TokenKey[] {
   const matches = groupBy(others, ({ identity }) => identity)
   const twins = new Set(others.map(fingerprint))
   return [...groupBy(keys, ({ identity }) => identity)].flatMap(([identity, alike]) => {
@@ -25,7 +25,7 @@ export function subtract(keys: readonly TokenKey[], others: readonly TokenKey[])
  * some HSMs fails on the others.
  * @param theirs the keys that this user sees there
  */
-export function findUnusable(
+export function findUnusableKeys(
   keys: readonly TokenKey[],
   theirs: readonly TokenKey[],
   { name }: HsmUserRef,
@@ -34,7 +34,7 @@ export function findUnusable(
     (key) => key.users.find((user) => sameName(user.name, name))?.isEverywhere ?? key.isOnEveryHsm,
   )
   const references = new Set(usable.map(({ reference }) => reference))
-  return keys.filter((key) => !isPublic(key) && !references.has(key.reference))
+  return keys.filter((key) => !isPublicKey(key) && !references.has(key.reference))
 }
 
 /** Only a key's owner can share or copy it. */
@@ -43,7 +43,7 @@ export function isOwnedBy({ owner }: TokenKey, { name }: HsmUserRef): boolean {
 }
 
 /** Every crypto user sees and can use a public key, so nobody has to share it. */
-export function isPublic({ keyClass }: TokenKey): boolean {
+export function isPublicKey({ keyClass }: TokenKey): boolean {
   return keyClass === 'public-key'
 }
 

@@ -4,7 +4,7 @@ import type { Io } from '../../core/io/io.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import type { TokenKey } from '../../hsm/api/hsm-client.js'
 import type { ClusterLogin, LoginGuard } from '../logins/login-guard.js'
-import { findUnusable, formatKey, isOwnedBy, isPublic } from './keys.js'
+import { findUnusableKeys, formatKey, isOwnedBy, isPublicKey } from './keys.js'
 
 /** Whom to share keys with, and by what means. */
 interface Sharing {
@@ -14,7 +14,7 @@ interface Sharing {
   /** The `identity` of each key that may be shared. By default, all may. */
   readonly only?: ReadonlySet<string>
   /** Lists the keys that `user` sees. */
-  listTheirs(): Promise<readonly TokenKey[]>
+  listRecipientKeys(): Promise<readonly TokenKey[]>
   /** Awaited just before each command. If it throws, no further command is sent. */
   beforeSend(): Promise<void>
 }
@@ -34,17 +34,17 @@ export interface SharingResult {
  * @throws {LockstepError} if a login is refused, or the session breaks
  */
 export async function shareOwnKeys(owner: ClusterLogin, sharing: Sharing): Promise<SharingResult> {
-  const { guard, user, only, listTheirs } = sharing
+  const { guard, user, only, listRecipientKeys } = sharing
   const needed = (await guard.listKeys(owner.cluster, owner.credential)).filter(
-    (key) => !isPublic(key),
+    (key) => !isPublicKey(key),
   )
-  const unshared = findUnusable(needed, await listTheirs(), user)
+  const unshared = findUnusableKeys(needed, await listRecipientKeys(), user)
   const owned = unshared.filter(
     (key) => isOwnedBy(key, owner.credential.user) && (only?.has(key.identity) ?? true),
   )
   if (owned.length === 0) return { needed, unshared, refusals: [] }
   const refusals = await sendShares(owner, owned, sharing)
-  return { needed, unshared: findUnusable(needed, await listTheirs(), user), refusals }
+  return { needed, unshared: findUnusableKeys(needed, await listRecipientKeys(), user), refusals }
 }
 
 function sendShares(

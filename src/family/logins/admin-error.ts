@@ -61,7 +61,7 @@ export function storedPasswordError(
   cluster: AdminLoginCluster,
   message: string | Message = describeAdminRefusal(cluster),
 ): LockstepError {
-  const source = adminPasswords.wasGiven(cluster.clusterId)
+  const source = adminPasswords.hasFlagFor(cluster.clusterId)
     ? `${cluster.clusterId}=prompt`
     : 'prompt'
   const corrected = 'If you have corrected it, try once more'

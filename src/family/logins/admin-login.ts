@@ -192,7 +192,7 @@ async function inEachState(
   if (cluster.state) await update(cluster.state)
   // Skip families whose state needs a passphrase, since nobody expects a prompt for another family.
   // Ignore errors too, since this run may have no access to another family's state.
-  const others = (family?.sharingAdmin(cluster) ?? []).filter(
+  const others = (family?.openFamiliesSharingAdmin(cluster) ?? []).filter(
     ({ settings }) => !asksForPassphrase(settings),
   )
   await Promise.all(

@@ -49,7 +49,7 @@ export async function readAdminState(
     return state.damage ? null : state
   } catch (error) {
     if (!(error instanceof LockstepError) || admins.states.isForeign(cluster.region)) throw error
-    if (adminPasswords.wasGiven(cluster.clusterId)) return null
+    if (adminPasswords.hasFlagFor(cluster.clusterId)) return null
     throw error.withRemedy(
       `To make a change without admin-state, add --admin-password ${cluster.clusterId}=prompt.`,
     )
@@ -69,7 +69,7 @@ export async function* adminCredentials(
 ): AsyncGenerator<AdminCredential> {
   const { admin: user, clusterId } = cluster
   const isTyped = adminPasswords.isTyped(cluster)
-  if (adminPasswords.wasGiven(clusterId))
+  if (adminPasswords.hasFlagFor(clusterId))
     yield { user, password: await adminPasswords.read(cluster), isTyped }
   if (admins && adminState) {
     for (const known of verifiedCredentials(admins.settings, adminState.document, clusterId))

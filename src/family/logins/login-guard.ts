@@ -10,7 +10,7 @@ import { locationOf, type Target } from '../../hsm/api/target.js'
 import type { FamilyContext } from '../context/family.js'
 import type { ActiveCluster } from '../regions/targets.js'
 import { includesCredential } from '../secrets/credentials.js'
-import { isKnown } from '../state/history.js'
+import { isKnownCredential } from '../state/history.js'
 import { findRefusal, setRefusal, wasRefused } from '../state/refusals.js'
 import type { StoredState } from '../state/stored-state.js'
 import { logInAdmin } from './admin-login.js'
@@ -20,9 +20,9 @@ import {
   type FailedLogin,
   hasRefused,
   logIn,
+  loginRefusedError,
   recordRefusal,
   refusalScopeOf,
-  refusedError,
 } from './login.js'
 
 /**
@@ -144,7 +144,8 @@ export class LoginGuard {
    */
   async #spendRetry(cluster: GuardedCluster, credential: Credential): Promise<boolean> {
     const { state } = cluster
-    if (this.retry !== 'stored-once' || !state || !isKnown(state.document, credential)) return false
+    if (this.retry !== 'stored-once' || !state || !isKnownCredential(state.document, credential))
+      return false
     const refusal = findRefusal(state.document, cluster, credential)
     if (refusal === undefined || refusal.wasRetried) return false
     await state.update((draft) => {
@@ -227,11 +228,11 @@ export class LoginGuard {
       .get(mapKeyOf(cluster, credential))
       ?.password.equals(credential.password)
     if (!wasAccepted && hasRefused(cluster, credential, target))
-      throw refusedError(target, credential)
+      throw loginRefusedError(target, credential)
     const failure = await this.#logIn(session, target, credential)
     if (failure === null) return
     await recordRefusal(cluster, credential, [target])
-    throw refusedError(target, credential, failure)
+    throw loginRefusedError(target, credential, failure)
   }
 
   async #logIn(

@@ -104,7 +104,7 @@ export function quoteFailures(failures: readonly FailedLogin[]): Quotation[] {
  * Returns the error for a password that a target should have accepted.
  * @param failure left out if the state remembers a refusal, so that no login was tried
  */
-export function refusedError(
+export function loginRefusedError(
   target: Target,
   { user }: Credential,
   failure?: FailedLogin,

@@ -3,7 +3,12 @@
 import { distinctBy, groupBy } from '../../core/collections.js'
 import type { RegionName } from '../../core/ids.js'
 import type { DecisionKind, Outage, RegionState } from '../state/document.js'
-import { BEFORE_ALL, generationById, type History, mergeHistories } from '../state/history.js'
+import {
+  FIRST_ADOPTION_TIME,
+  generationById,
+  type History,
+  mergeHistories,
+} from '../state/history.js'
 import { type Attribution, currentOutage, hasLostExactly } from '../state/outages.js'
 
 /** One row of the history. Times are UTC, ISO 8601. */
@@ -42,7 +47,7 @@ export function historyEntries(states: readonly RegionState[]): HistoryEntry[] {
 
 function decisionEntries(history: History): HistoryEntry[] {
   // The first adoption has only stored the password from before lockstep.
-  const decisions = history.decisions.filter(({ at }) => at !== BEFORE_ALL)
+  const decisions = history.decisions.filter(({ at }) => at !== FIRST_ADOPTION_TIME)
   return decisions.map((decision) => {
     const { kind, generation, endedAt = null } = decision
     const withoutEnd = decision === decisions.at(-1) ? 'unfinished' : 'replaced'

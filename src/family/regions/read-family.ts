@@ -14,7 +14,7 @@ import { lostRegions, type Region, type RegionsByName } from './region.js'
 const LOST_GRACE_MS = 3_000
 
 /** What a command has read of a family. */
-export interface FamilyReading {
+export interface FamilySnapshot {
   /** It has a lost Region only if that has answered in time. */
   readonly allRegions: RegionsByName
   /** The command's own `skip`, together with the lost Regions. */
@@ -33,7 +33,7 @@ export interface RegionResponse {
  * Reads all Regions that `--skip` doesn't name, and waits only briefly for those that are lost.
  * @throws {LockstepError} as `readRegions` does
  */
-export async function readFamily(family: FamilyContext, given: Skip): Promise<FamilyReading> {
+export async function readFamily(family: FamilyContext, given: Skip): Promise<FamilySnapshot> {
   const { answers, skip } = await fetchAllRegions(family, given, fetchRegion)
   return { allRegions: await regionsFrom(family, answers), skip }
 }
@@ -99,7 +99,9 @@ async function regionsFrom(
   family: FamilyContext,
   answers: readonly RegionResponse[],
 ): Promise<RegionsByName> {
-  const entries = answers.map(async (one) => [one.name, await regionFrom(family, one)] as const)
+  const entries = answers.map(
+    async (one) => [one.name, await regionFromResponse(family, one)] as const,
+  )
   const allRegions = new Map(await Promise.all(entries))
   const mistake = [...allRegions.values()].find((one) => hasCode(one, 'PASSWORD_UNUSABLE', 'USAGE'))
   if (mistake && family.settings.stateKey.kind !== 'secretsmanager') throw mistake
@@ -107,7 +109,7 @@ async function regionsFrom(
 }
 
 /** Returns a Region, or the first error in its answer. */
-export async function regionFrom(
+export async function regionFromResponse(
   family: FamilyContext,
   { name, clusters, state, secrets }: RegionResponse,
 ): Promise<Region | LockstepError> {

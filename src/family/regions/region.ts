@@ -16,7 +16,7 @@ import {
   desiredGeneration,
   generationById,
   type History,
-  isKnown,
+  isKnownCredential,
   mergeHistories,
 } from '../state/history.js'
 import { currentOutage } from '../state/outages.js'
@@ -82,7 +82,7 @@ export function lostRegions(
 }
 
 /** Removes the lost Regions that have answered. */
-export function withoutLost(allRegions: RegionsByName, { lost }: Skip): RegionsByName {
+export function withoutLostRegions(allRegions: RegionsByName, { lost }: Skip): RegionsByName {
   return new Map([...allRegions].filter(([name]) => !lost.includes(name)))
 }
 
@@ -118,7 +118,7 @@ export function publishedAnywhere(
  * Returns what screens call the password of the last decision. It's `current` once every Region has
  * it. Until then, it's `new` in a rotation, and `previous` in a rollback.
  */
-export function nameOfDesired(regions: readonly Region[]): PasswordName {
+export function desiredPasswordName(regions: readonly Region[]): PasswordName {
   const history = historyOf(regions)
   const desired = desiredGeneration(history)?.id
   const isEverywhere = regions.every(
@@ -133,7 +133,7 @@ export function nameOfDesired(regions: readonly Region[]): PasswordName {
  * they must stop first.
  * @param published the passwords that the applications have
  */
-export function losesPassword(
+export function replacesPublishedPassword(
   region: Pick<Region, 'secrets'>,
   published: readonly Credential[],
   next: readonly Credential[],
@@ -164,6 +164,6 @@ export function driftedCredentials(
   const isPublishing = changing?.stopped && changing.generation === lastPublished
   if (!isVerified && (lastPublished === null || isPublishing)) return []
   return publishedCredentials(settings, region).filter(
-    (credential) => !isKnown(history, credential),
+    (credential) => !isKnownCredential(history, credential),
   )
 }

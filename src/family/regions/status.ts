@@ -26,19 +26,19 @@ import {
   wasVerified,
 } from '../state/history.js'
 import { killedLease, liveLease } from '../state/lease.js'
-import { concernsAny } from '../state/refusals.js'
+import { refusalAppliesTo } from '../state/refusals.js'
 import type { Condition, ObservationsByRegion } from './condition.js'
 import { conditionOf } from './condition.js'
 import { attributionOf, type HistoryEntry, historyEntries } from './history-entries.js'
 import {
+  desiredPasswordName,
   historyOf,
-  nameOfDesired,
   outageOf,
   publishedCredentials,
   type Region,
   type RegionsByName,
   readableRegions,
-  withoutLost,
+  withoutLostRegions,
 } from './region.js'
 
 /**
@@ -166,7 +166,7 @@ interface ClusterStatus {
 }
 
 /** The states in which a family needs attention. */
-export const WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty'] as const
+export const STATES_WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty'] as const
 
 /** How long a password may be due before it's overdue, so that a daily job has time to rotate it. */
 const GRACE_MS = 25 * 60 * 60 * 1000
@@ -180,7 +180,7 @@ export function computeStatus(
 ): Status {
   const { settings, clock } = family
   const { everyMs = 0 } = settings
-  const included = withoutLost(allRegions, skip)
+  const included = withoutLostRegions(allRegions, skip)
   const readable = readableRegions(included)
   const history = historyOf(readable)
   const desired = desiredGeneration(history)
@@ -197,7 +197,8 @@ export function computeStatus(
     return { ...regionStatus(family, region, history), condition, secretErrors }
   })
   const state =
-    WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ?? 'current'
+    STATES_WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ??
+    'current'
   // All users share one generation. Storing a new user's current password makes a new generation,
   // and so restarts the `every` interval for the other users too.
   const passwordSince = desired ? oldestInUse(desired, regions) : null
@@ -205,10 +206,10 @@ export function computeStatus(
   return {
     family: settings.name,
     state,
-    unfinished: interruptedIn(readable),
+    unfinished: unfinishedKindIn(readable),
     outage: outageStatus(readableRegions(allRegions)),
     desired: desired
-      ? { ...generationStatus(settings, desired), name: nameOfDesired(readable) }
+      ? { ...generationStatus(settings, desired), name: desiredPasswordName(readable) }
       : null,
     passwordSince,
     dueAt: dueAt === null ? null : isoTime(dueAt),
@@ -349,7 +350,7 @@ function clusterStatus(
   const listed = hsmIdsOf([cluster])
   const refused = [...settings.users, admin].filter((user) => {
     const record = userRecord(state, clusterId, user)
-    return [...record.refused, record.refusedAsAdmin].some((one) => concernsAny(one, listed))
+    return [...record.refused, record.refusedAsAdmin].some((one) => refusalAppliesTo(one, listed))
   })
   return {
     clusterId,
@@ -377,6 +378,6 @@ function generationStatus(settings: FamilySettings, generation: Generation): Gen
 }
 
 /** Returns the kind of the change that is unfinished in any of these Regions. */
-export function interruptedIn(regions: Iterable<Region>): ChangingKind | null {
+export function unfinishedKindIn(regions: Iterable<Region>): ChangingKind | null {
   return [...regions].flatMap(({ state }) => unfinishedKind(state.document) ?? [])[0] ?? null
 }

@@ -15,7 +15,7 @@ import type { Region } from './region.js'
 export interface ActiveCluster extends ClusterSettings {
   readonly targets: readonly [Target, ...Target[]]
   /** Whether the targets cover every HSM of the cluster. False if an HSM is skipped or inactive. */
-  readonly isWhole: boolean
+  readonly coversAllHsms: boolean
 }
 
 /** A cluster of the family that has HSMs, with the state of its Region. */
@@ -87,8 +87,8 @@ export function activeClusters(
     const member = members.find(({ clusterId }) => clusterId === cluster.clusterId)
     const [first, ...others] = activeTargets(utility, cluster, skip)
     if (member === undefined || first === undefined) return []
-    const isWhole = activeHsms(cluster, skip).length === cluster.hsms.length
-    return [{ ...member, targets: [first, ...others], isWhole }]
+    const coversAllHsms = activeHsms(cluster, skip).length === cluster.hsms.length
+    return [{ ...member, targets: [first, ...others], coversAllHsms }]
   })
 }
 

@@ -9,7 +9,7 @@ import { Secret } from '../../core/text/secret.js'
 import type { FamilyContext } from '../context/family.js'
 import { isSecretName, parseSecretSource } from '../settings/password-source.js'
 import { type FamilySettings, settingsIn } from '../settings/settings.js'
-import { parseObject, type SecretFormat } from './secret-text.js'
+import { parseJsonObject, type SecretFormat } from './secret-text.js'
 
 /**
  * Lists the secrets that `rotate admin` publishes the admin's new password to in a Region: those
@@ -54,7 +54,7 @@ function adminFormat(named: readonly (string | undefined)[]): SecretFormat {
   const mayBeBare = named.every((key) => key === undefined)
   return {
     parse(text, [user], label) {
-      const json = parseObject(text.reveal())
+      const json = parseJsonObject(text.reveal())
       if (json === null && !mayBeBare)
         throw new LockstepError(
           'SECRET_UNUSABLE',
@@ -80,7 +80,7 @@ function adminFormat(named: readonly (string | undefined)[]): SecretFormat {
       }
 
       let updated = text?.reveal() ?? '{}'
-      const json = parseObject(updated)
+      const json = parseJsonObject(updated)
       if (json === null)
         return { text: new Secret(updated.replace(FIRST_LINE, replace)), leftovers: [] }
 

@@ -16,7 +16,7 @@ import { Secret } from '../../core/text/secret.js'
 import { tryOrNull } from '../../core/try-or-null.js'
 
 /** A secret has a credential, so it's probably in use, and no advice may lead to emptying it. */
-export class SecretInUse extends LockstepError {}
+export class SecretInUseError extends LockstepError {}
 
 /** Keys that mean a user, such as `username`, `db_user` or `cuName`. */
 const USER_KEY = /(user|login|(^|[_.-])cu)[_.-]?(name|id)?$/i
@@ -82,7 +82,7 @@ export function parseSecretText(
   users: readonly HsmUserRef[],
   label: string,
 ): Credential | null {
-  const json = parseObject(text.reveal())
+  const json = parseJsonObject(text.reveal())
   if (json && Object.keys(json).length === 0) return null
 
   function userNamed(name: string): HsmUserRef | undefined {
@@ -111,7 +111,10 @@ export function parseSecretText(
     (pair) => userNamed(pair.name) && !pair.password.endsWith(password.reveal()),
   )
   if (isAmbiguous)
-    throw new SecretInUse('SECRET_UNUSABLE', `${label} has two different passwords of the user`)
+    throw new SecretInUseError(
+      'SECRET_UNUSABLE',
+      `${label} has two different passwords of the user`,
+    )
   if (isValidHsmPassword(password)) return { user, password }
   throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)
 }
@@ -134,7 +137,7 @@ export function updateSecretText(
   }
   const values = valuesOf(text.reveal(), 'the secret')
   const siblings = siblingsAmong(values)
-  const isJson = parseObject(text.reveal()) !== null
+  const isJson = parseJsonObject(text.reveal()) !== null
   const change = { users, old, next }
   let result = ''
   let end = 0
@@ -154,7 +157,7 @@ export function updateSecretText(
 }
 
 /** Parses a JSON object, or returns null. A blank text counts as `{}`. */
-export function parseObject(text: string): Record<string, unknown> | null {
+export function parseJsonObject(text: string): Record<string, unknown> | null {
   // Trimming also removes a byte order mark.
   const trimmed = text.trim() || '{}'
   return trimmed.startsWith('{') ? (parseJson(trimmed) as Record<string, unknown> | null) : null
@@ -166,7 +169,7 @@ export function parseObject(text: string): Record<string, unknown> | null {
  * @throws {LockstepError} `SECRET_UNUSABLE` if a key is too long
  */
 function valuesOf(text: string, label: string): Value[] {
-  if (parseObject(text) === null) return [{ key: 'pin', text, offset: 0, length: text.length }]
+  if (parseJsonObject(text) === null) return [{ key: 'pin', text, offset: 0, length: text.length }]
   const values: Value[] = []
   function keyOf(path: JSONPath): string {
     const key = path.join('.')
@@ -177,7 +180,7 @@ function valuesOf(text: string, label: string): Value[] {
     )
   }
   visit(text, {
-    // This also limits the depth, which `parseObject` misses below a key that appears twice.
+    // This also limits the depth, which `parseJsonObject` misses below a key that appears twice.
     onObjectBegin: (_offset, _length, _line, _column, path) => void keyOf(path()),
     onArrayBegin: (_offset, _length, _line, _column, path) => void keyOf(path()),
     onLiteralValue(value, offset, length, _line, _column, path) {
@@ -319,7 +322,7 @@ function noLoginError(
     )
   }
   // The secret's own user isn't shown, since that could be a misplaced password.
-  return new SecretInUse(
+  return new SecretInUseError(
     'SECRET_UNUSABLE',
     `${label} names another user`,
     `If ${name} is a typo, correct "users" in lockstep.yaml.`,

@@ -33,7 +33,7 @@ export interface PasswordSource {
 }
 
 /** The password to read from a source, and the rules for reading it. */
-export interface WhichPassword {
+export interface PasswordSpec {
   /** The password's name in prompts and errors, for example `the password of admin`. */
   readonly label: string
   /** The password's owner. If the source names a user too, it must be this user. */
@@ -50,13 +50,13 @@ export interface WhichPassword {
 }
 
 /** The syntax of a source. Settings and flags take only sources, never a password itself. */
-export const PASSWORD_SOURCE =
+export const PASSWORD_SOURCE_PATTERN =
   /^(prompt|env:\w+|file:.+|command:[\s\S]+|secretsmanager:([\w/+=.@:-]|\{family\})+(#.+)?)$/
 
 /** The forms of a source, as errors list them. */
 export const SOURCE_FORMS = 'prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME[#KEY]'
 
-export const PROMPT: PasswordSource = { kind: 'prompt', value: '' }
+export const PROMPT_SOURCE: PasswordSource = { kind: 'prompt', value: '' }
 
 /** The environment variables that `hideFromChildren` has removed, with their values. */
 const hiddenVariables = new Map<string, string>()
@@ -71,7 +71,7 @@ export interface AdminPasswordFlag {
 }
 
 /** The password to read, and the services needed to read it. */
-export interface ReadOptions extends WhichPassword {
+export interface ReadPasswordOptions extends PasswordSpec {
   readonly io: Io
   readonly aws: Aws
   /** Where a secret that is given by name is looked up. An ARN uses its own Region instead. */
@@ -87,7 +87,7 @@ export interface ReadOptions extends WhichPassword {
  * @throws {LockstepError} `USAGE`. The error doesn't quote the text, which may be a password.
  */
 export function parsePasswordSource(text: string, folder?: string): PasswordSource {
-  if (!PASSWORD_SOURCE.test(text)) {
+  if (!PASSWORD_SOURCE_PATTERN.test(text)) {
     throw new LockstepError(
       'USAGE',
       "a password's source has an unknown form",
@@ -157,7 +157,10 @@ export function isSecretName({ kind, value }: PasswordSource): boolean {
  * the password is the part after the colon.
  * @throws {LockstepError} `PASSWORD_UNUSABLE`, or what a prompt or AWS throws
  */
-export async function readPassword(source: PasswordSource, options: ReadOptions): Promise<Secret> {
+export async function readPassword(
+  source: PasswordSource,
+  options: ReadPasswordOptions,
+): Promise<Secret> {
   const { user, label, isNew, mayBeEmpty } = options
   function parse(text: Secret): Secret {
     const line = firstLine(text.reveal())
@@ -178,7 +181,10 @@ export async function readPassword(source: PasswordSource, options: ReadOptions)
  * Reads the whole text of a source. Its first line must not be empty, unless `mayBeEmpty` is set.
  * Throws the same errors as `readPassword`.
  */
-export async function readSource(source: PasswordSource, options: ReadOptions): Promise<Secret> {
+export async function readSource(
+  source: PasswordSource,
+  options: ReadPasswordOptions,
+): Promise<Secret> {
   const text = (await READERS[source.kind](source, options)).replaceAll('\r\n', '\n')
   if (firstLine(text) === '' && !options.mayBeEmpty) throw unreadable(options, "it's empty")
   return new Secret(text)
@@ -192,13 +198,13 @@ const READERS = {
   secretsmanager: readFromSecretsManager,
 }
 
-async function readPrompt(_: PasswordSource, options: ReadOptions): Promise<string> {
+async function readPrompt(_: PasswordSource, options: ReadPasswordOptions): Promise<string> {
   const { io, label, isNew: twice = false, mayBeEmpty, validate } = options
   const question = mayBeEmpty ? `Enter ${label}, or nothing if you don't know it` : `Enter ${label}`
   return (await io.askSecret(question, { twice, validate })).reveal()
 }
 
-function readVariable({ value: name }: PasswordSource, options: ReadOptions): string {
+function readVariable({ value: name }: PasswordSource, options: ReadPasswordOptions): string {
   const text = process.env[name] ?? hiddenVariables.get(name)
   if (typeof text === 'string') return text
   // If a person wrote `env:$NAME`, the shell has replaced the name with the password. So show the
@@ -209,7 +215,7 @@ function readVariable({ value: name }: PasswordSource, options: ReadOptions): st
 
 async function readPasswordFile(
   { value: path }: PasswordSource,
-  options: ReadOptions,
+  options: ReadPasswordOptions,
 ): Promise<string> {
   const text = await readText(path).catch((error: LockstepError) => {
     throw unreadable(options, error.text.headline)
@@ -231,7 +237,7 @@ async function isExposed(file: string): Promise<boolean> {
 
 async function readCommand(
   { value, folder }: PasswordSource,
-  options: ReadOptions,
+  options: ReadPasswordOptions,
 ): Promise<string> {
   const { signal } = options.io
   const run = options.runShell ?? runShell
@@ -244,7 +250,7 @@ async function readCommand(
 
 async function readFromSecretsManager(
   { value }: PasswordSource,
-  options: ReadOptions,
+  options: ReadPasswordOptions,
 ): Promise<string> {
   const { id, key, region = options.scope.region } = parseSecretSource(value)
   const version = await new AwsSecret(options.aws, { ...options.scope, region }, id).read()
@@ -271,6 +277,10 @@ async function readFromSecretsManager(
   return found
 }
 
-function unreadable({ label }: ReadOptions, reason: string, remedy?: string | Step): LockstepError {
+function unreadable(
+  { label }: ReadPasswordOptions,
+  reason: string,
+  remedy?: string | Step,
+): LockstepError {
   return new LockstepError('PASSWORD_UNUSABLE', `can't get ${label}: ${reason}`, remedy)
 }

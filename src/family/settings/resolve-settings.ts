@@ -23,7 +23,7 @@ interface Scope {
  * absolute, and lets each cluster inherit the settings that it doesn't have itself.
  * @param file the absolute path of lockstep.yaml
  */
-export function toSettings(name: string, entry: FamilyEntry, file: string): FamilySettings {
+export function resolveSettings(name: string, entry: FamilyEntry, file: string): FamilySettings {
   const folder = dirname(file)
   const scope = { name, folder }
   const { members, backupRegions } = toLocalSettings(entry, scope, file)

@@ -11,7 +11,7 @@ import {
   parseUserRef,
 } from '../../core/model/hsm-user.js'
 import { UTILITIES } from '../../core/model/utility.js'
-import { PASSWORD_SOURCE, SOURCE_FORMS } from './password-source.js'
+import { PASSWORD_SOURCE_PATTERN, SOURCE_FORMS } from './password-source.js'
 
 const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 const CLUSTER_FORM = 'REGION/CLUSTER-ID, as lockstep clusters list shows it'
@@ -20,7 +20,7 @@ const text = matching(/^[^\0]+$/, 'text')
 const region = parsed((name) => (isRegionName(name) ? name : null), 'a Region, such as eu-west-1')
 const location = parsed(parseLocation, CLUSTER_FORM)
 const admin = parsed(parseAdmin, "an admin's name")
-const passwordSource = matching(PASSWORD_SOURCE, SOURCE_FORMS)
+const passwordSource = matching(PASSWORD_SOURCE_PATTERN, SOURCE_FORMS)
 const state = matching(
   /^(secretsmanager:([\w/+=.@-]|\{family\})+|file:.+)$/,
   'file:DIR or secretsmanager:NAME, not an ARN',
@@ -194,7 +194,7 @@ export type FamilyEntry = z.output<typeof familySchema>
  * A valid name for a family. It's restricted because it becomes part of paths, commands and
  * secrets' names.
  */
-export const FAMILY_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
+export const FAMILY_NAME_PATTERN = /^[A-Za-z0-9][\w.-]{0,63}$/
 
 /** A family as written in the file. Every key is optional, since `defaults` may supply it. */
 const partialFamily = familySchema.partial().meta({ id: 'family' })
@@ -203,7 +203,7 @@ const partialFamily = familySchema.partial().meta({ id: 'family' })
 export const fileSchema = z.strictObject({
   version: z.literal(1, 'must be 1').optional(),
   defaults: partialFamily.optional().describe('Keys for each family that lacks them.'),
-  families: z.record(z.string().regex(FAMILY_NAME), partialFamily),
+  families: z.record(z.string().regex(FAMILY_NAME_PATTERN), partialFamily),
 })
 
 function matching(pattern: RegExp, form: string) {

@@ -11,8 +11,12 @@ import { packagePath } from '../../core/package-path.js'
 import { closestMatches } from '../../core/text/format.js'
 import { tryOrNull } from '../../core/try-or-null.js'
 import { findConflict } from './conflicts.js'
-import { hideFromChildren, PASSWORD_SOURCE, parsePasswordSource } from './password-source.js'
-import { toSettings } from './resolve-settings.js'
+import {
+  hideFromChildren,
+  PASSWORD_SOURCE_PATTERN,
+  parsePasswordSource,
+} from './password-source.js'
+import { resolveSettings } from './resolve-settings.js'
 import { clusterSchema, familySchema, fileSchema, regionSchema } from './schema.js'
 import { type FamilySettings, haveCommonCluster } from './settings.js'
 
@@ -57,7 +61,7 @@ export const INIT_EXAMPLE = new LockstepCommand('init', { user: 'USER' }, ['NAME
  * @throws {LockstepError} `SETTINGS_INVALID`
  */
 export async function readSettingsFile(path?: string): Promise<SettingsFile> {
-  const named = namedFile(path)
+  const named = explicitSettingsPath(path)
   const file = named || SETTINGS_FILE
   const text = await readText(file).catch((error: LockstepError) => {
     const remedy = {
@@ -71,13 +75,13 @@ export async function readSettingsFile(path?: string): Promise<SettingsFile> {
 }
 
 /** Returns the path of `--file`, or else that of LOCKSTEP_FILE. */
-export function namedFile(path?: string): string | undefined {
+export function explicitSettingsPath(path?: string): string | undefined {
   return path || process.env['LOCKSTEP_FILE']
 }
 
 /** Tells whether `--file` or LOCKSTEP_FILE is set, or the current folder has a lockstep.yaml. */
 export function hasSettingsFile(path?: string): boolean {
-  return Boolean(namedFile(path)) || existsSync(SETTINGS_FILE)
+  return Boolean(explicitSettingsPath(path)) || existsSync(SETTINGS_FILE)
 }
 
 /**
@@ -90,7 +94,9 @@ export function parseSettings(text: string, path: string): SettingsFile {
   const yaml = new YamlFile(text, path)
   // Hide the variables of invalid families too, because the valid families' hooks still run and
   // would inherit them.
-  for (const source of yaml.valuesOf('admin-password').filter((one) => PASSWORD_SOURCE.test(one)))
+  for (const source of yaml
+    .valuesOf('admin-password')
+    .filter((one) => PASSWORD_SOURCE_PATTERN.test(one)))
     hideFromChildren(parsePasswordSource(source))
   const outline = outlineSchema.safeParse(yaml.value, PARSING)
   if (!outline.success) throw issueToError(outline.error.issues, [], yaml)
@@ -99,7 +105,7 @@ export function parseSettings(text: string, path: string): SettingsFile {
   for (const [name, keys] of Object.entries(outline.data.families)) {
     const merged = hasKeys(keys) ? { ...outline.data.defaults, ...keys } : keys
     const entry = familySchema.safeParse(merged, PARSING)
-    if (entry.success) families.set(name, toSettings(name, entry.data, resolve(path)))
+    if (entry.success) families.set(name, resolveSettings(name, entry.data, resolve(path)))
     else families.set(name, issueToError(entry.error.issues, ['families', name], yaml))
   }
   const names = [...families.keys()]

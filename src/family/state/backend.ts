@@ -1,7 +1,7 @@
 import type { Secret } from '../../core/text/secret.js'
 
 /** One version of a stored text. */
-export interface Version {
+export interface StateVersion {
   /** The back end's ID for this version. Before the first write, an ID for the empty state. */
   readonly id: string
   /** Null before the first write. */
@@ -19,13 +19,13 @@ export interface StateBackend {
    * Returns the newest version. The result may be up to 5 s out of date, but is never older than a
    * version that `write` has returned.
    */
-  read(): Promise<Version>
+  read(): Promise<StateVersion>
   /**
    * Tries to store `text` as the version that follows `after`.
    * @returns the version that follows `after`, or a later one. If its text isn't `text`, another
    * write has got there first or has followed.
    */
-  write(after: Version, text: Secret): Promise<Version>
+  write(after: StateVersion, text: Secret): Promise<StateVersion>
   /** Tests, as far as that is possible without a change, that `write` is allowed. */
-  requireWritable(current: Version): Promise<void>
+  requireWritable(current: StateVersion): Promise<void>
 }

@@ -5,7 +5,7 @@ import { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { errnoOf, fileError, syncFolder, writeFileAtomically } from '../../core/os/files.js'
 import type { Secret } from '../../core/text/secret.js'
-import type { StateBackend, Version } from './backend.js'
+import type { StateBackend, StateVersion } from './backend.js'
 import type { FileKey } from './file-key.js'
 
 /**
@@ -22,11 +22,11 @@ export class FileBackend implements StateBackend {
     private readonly findKey: () => Promise<FileKey>,
   ) {}
 
-  read(): Promise<Version> {
+  read(): Promise<StateVersion> {
     return this.#inFolder('read', readNewest)
   }
 
-  write(after: Version, text: Secret): Promise<Version> {
+  write(after: StateVersion, text: Secret): Promise<StateVersion> {
     return this.#inFolder('write', async (folder, key) => {
       if (await mkdir(folder, { recursive: true, mode: 0o700 })) await syncFolder(dirname(folder))
       const number = Number(after.id) + 1
@@ -68,7 +68,7 @@ export class FileBackend implements StateBackend {
   }
 }
 
-async function readNewest(folder: string, key: FileKey): Promise<Version> {
+async function readNewest(folder: string, key: FileKey): Promise<StateVersion> {
   const number = await findHighestNumber(folder)
   if (number === 0) return { id: '0', text: null }
   const path = join(folder, `${number}.age`)

@@ -22,7 +22,7 @@ export type History = Pick<RegionState, 'generations' | 'decisions'>
  * The time of an adoption into an empty state. It sorts before all other decisions, so that the
  * adoption can't override a rotation that only another Region knows of.
  */
-export const BEFORE_ALL = isoTime(0)
+export const FIRST_ADOPTION_TIME = isoTime(0)
 
 const KEPT_DECISIONS = 50
 const KEPT_GENERATIONS = 5
@@ -135,12 +135,12 @@ export function hasCredential(
 }
 
 /** Tells whether any generation has this password for this user. */
-export function isKnown(history: History, credential: Credential): boolean {
+export function isKnownCredential(history: History, credential: Credential): boolean {
   return history.generations.some((generation) => hasCredential(generation, credential))
 }
 
 /** Tells whether any generation has a password for this user. */
-export function hasUser(history: History, user: HsmUserRef): boolean {
+export function hasPasswordFor(history: History, user: HsmUserRef): boolean {
   return history.generations.some(({ passwords }) => canonicalUser(user) in passwords)
 }
 
@@ -198,7 +198,7 @@ export function withGeneration(history: History, generation: Generation): Histor
 /**
  * Returns the history with a new decision for this generation, or unchanged if the generation is
  * desired already. The decision is dated after all others, even if this host's clock is behind,
- * except that a first adoption gets `BEFORE_ALL`. If `decision` has no `previous` key, `previous`
+ * except that a first adoption gets `FIRST_ADOPTION_TIME`. If `decision` has no `previous` key, `previous`
  * is the generation that was desired until now.
  */
 export function withDecision(
@@ -211,8 +211,8 @@ export function withDecision(
   if (last?.generation === generation.id) return history
   const isFirstAdoption = last === undefined && decision.kind === 'adopt'
   const at = isFirstAdoption
-    ? BEFORE_ALL
-    : isoTime(Math.max(now, Date.parse(last?.at ?? BEFORE_ALL) + 1))
+    ? FIRST_ADOPTION_TIME
+    : isoTime(Math.max(now, Date.parse(last?.at ?? FIRST_ADOPTION_TIME) + 1))
   const added = { previous: last?.generation, ...decision, at, generation: generation.id }
   return mergeHistories([history, { generations: [generation], decisions: [added] }])
 }

@@ -11,7 +11,7 @@ const KEPT_OUTAGES = 20
 export type Attribution = Pick<Outage, 'at' | 'by' | 'reason'>
 
 /** Returns a Region's last outage, or null if that has ended. */
-export function openOutage({ outages }: RegionState): Outage | null {
+export function openOutageOf({ outages }: RegionState): Outage | null {
   const last = outages.at(-1)
   return last?.ended === null ? last : null
 }
@@ -21,14 +21,14 @@ export function openOutage({ outages }: RegionState): Outage | null {
  * failovers in opposite directions, several are open, and the one that a person declared last holds.
  */
 export function currentOutage(states: readonly RegionState[]): Outage | null {
-  const open = states.flatMap((state) => openOutage(state) ?? [])
+  const open = states.flatMap((state) => openOutageOf(state) ?? [])
   return open.sort((a, b) => declaredAt(a) - declaredAt(b)).at(-1) ?? null
 }
 
 /** Returns a Region's open outage, after those that it has replaced. Empty if none is open. */
 export function outagesSinceFailback(state: RegionState): Outage[] {
   const lastFailback = state.outages.findLastIndex(({ ended }) => ended?.kind === 'failback')
-  return openOutage(state) ? state.outages.slice(lastFailback + 1) : []
+  return openOutageOf(state) ? state.outages.slice(lastFailback + 1) : []
 }
 
 /** Tells whether no failover or failback has come between two readings of an open outage. */
@@ -47,7 +47,7 @@ export function beginOutage(
   lost: readonly RegionName[],
   who: Attribution,
 ): void {
-  const open = openOutage(draft)
+  const open = openOutageOf(draft)
   const at = dateAfter(open, who.at)
   if (open && hasLostExactly(open, lost)) {
     open.repeatedAt = at
@@ -70,7 +70,7 @@ export function endOutage(
   who: Attribution,
 ): void {
   const at = dateAfter(current, who.at)
-  const open = openOutage(draft)
+  const open = openOutageOf(draft)
   // A write may be applied twice, and then finds the outage that it has begun itself.
   if (open?.at === at) return
   if (open)

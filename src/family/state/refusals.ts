@@ -17,14 +17,14 @@ export function wasRefused(
   scope: RefusalScope,
   credential: Credential,
 ): boolean {
-  return concernsAny(findRefusal(state, scope, credential), scope.hsmIds)
+  return refusalAppliesTo(findRefusal(state, scope, credential), scope.hsmIds)
 }
 
 /**
  * Tells whether a refusal holds for any of these HSMs. One that names its HSMs doesn't hold for
  * another, such as an HSM that has replaced them.
  */
-export function concernsAny(
+export function refusalAppliesTo(
   refusal: Pick<Refusal, 'hsms'> | undefined,
   hsmIds: readonly HsmId[] | undefined,
 ): boolean {
@@ -73,7 +73,7 @@ export function wasAdminRefused(
   scope: RefusalScope,
   admin: HsmUserRef,
 ): boolean {
-  return concernsAny(userRecord(state, scope.clusterId, admin).refusedAsAdmin, scope.hsmIds)
+  return refusalAppliesTo(userRecord(state, scope.clusterId, admin).refusedAsAdmin, scope.hsmIds)
 }
 
 /** Like `addRefusal`, for the acting admin. */

@@ -3,7 +3,7 @@ import { LockstepError } from '../../core/errors/errors.js'
 import type { Clock } from '../../core/io/clock.js'
 import { sha256Hex } from '../../core/sha256.js'
 import type { Secret } from '../../core/text/secret.js'
-import type { StateBackend, Version } from './backend.js'
+import type { StateBackend, StateVersion } from './backend.js'
 
 /** How long to wait for another writer's version to show. Reads are assumed to lag 5 s at most. */
 const CATCH_UP_SECONDS = 10
@@ -23,36 +23,36 @@ export class SecretsManagerBackend implements StateBackend {
    * The versions that this back end has written, by the ID of the version that each replaced. If a
    * stale read returns a replaced version, its successor is used instead.
    */
-  readonly #successors = new Map<string, Version>()
+  readonly #successors = new Map<string, StateVersion>()
 
   constructor(
     private readonly secret: AwsSecret,
     private readonly clock: Clock,
   ) {}
 
-  async read(): Promise<Version> {
+  async read(): Promise<StateVersion> {
     this.#arn ??= await describeStateSecret(this.secret)
     return this.#newest((await this.secret.read()) ?? { id: this.#arn, text: null })
   }
 
-  async write(after: Version, text: Secret): Promise<Version> {
+  async write(after: StateVersion, text: Secret): Promise<StateVersion> {
     const own = { id: sha256Hex(after.id), text }
     if (!(await this.secret.put(own))) return this.#readSuccessor(after)
     this.#successors.set(after.id, own)
     return own
   }
 
-  async requireWritable({ id, text }: Version): Promise<void> {
+  async requireWritable({ id, text }: StateVersion): Promise<void> {
     await this.secret.requireWritable(text && { id, text })
   }
 
-  #newest(version: Version): Version {
+  #newest(version: StateVersion): StateVersion {
     const successor = this.#successors.get(version.id)
     return successor === undefined ? version : this.#newest(successor)
   }
 
   /** Reads until the version of the writer that was first, or a later one, becomes visible. */
-  async #readSuccessor(after: Version): Promise<Version> {
+  async #readSuccessor(after: StateVersion): Promise<StateVersion> {
     for (let second = 0; second < CATCH_UP_SECONDS; second++) {
       const current = await this.read()
       if (current.id !== after.id) return current

@@ -3,7 +3,7 @@ import { LockstepError, Message } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Clock } from '../../core/io/clock.js'
 import { VERSION } from '../../core/version.js'
-import type { StateBackend, Version } from './backend.js'
+import type { StateBackend, StateVersion } from './backend.js'
 import {
   copyState,
   emptyState,
@@ -17,7 +17,7 @@ import {
 export class LeaseLostError extends LockstepError {}
 
 /** Thrown for a state that a later release has written, which must never be replaced. */
-export class NewerFormat extends LockstepError {}
+export class NewerFormatError extends LockstepError {}
 
 /** One Region's state as this run last read or wrote it. The methods throw `LockstepError`. */
 export class StoredState {
@@ -31,12 +31,12 @@ export class StoredState {
   #certificate: string | null = null
   readonly #inTurn = pLimit(1)
 
-  /** @throws {NewerFormat} */
+  /** @throws {NewerFormatError} */
   constructor(
     readonly region: RegionName,
     private readonly backend: StateBackend,
     private readonly clock: Clock,
-    private version: Version,
+    private version: StateVersion,
   ) {
     const parsed = this.#parse(version)
     this.document = 'state' in parsed ? parsed.state : emptyState()
@@ -101,7 +101,7 @@ export class StoredState {
    */
   #write(
     change: (draft: RegionState) => void,
-    resolveConflict: (successor: Version) => RegionState,
+    resolveConflict: (successor: StateVersion) => RegionState,
   ): Promise<void> {
     return this.#inTurn(async () => {
       for (;;) {
@@ -120,21 +120,21 @@ export class StoredState {
     })
   }
 
-  #parse({ text }: Version): { state: RegionState } | { damage: string } {
+  #parse({ text }: StateVersion): { state: RegionState } | { damage: string } {
     const parsed = parseState(text, this.clock.now())
     if (!('newerFormat' in parsed)) return parsed
     const message = new Message(
       `a newer lockstep has written the state in ${this.region}`,
       `It has format ${parsed.newerFormat}, and this host's lockstep ${VERSION} reads formats up to ${STATE_FORMAT}.`,
     )
-    throw new NewerFormat(
+    throw new NewerFormatError(
       'STATE_UNUSABLE',
       message,
       "Upgrade lockstep on this host, or use a host that has the newer one. This doesn't affect your applications.",
     )
   }
 
-  #requireOwnLease({ text }: Version): RegionState {
+  #requireOwnLease({ text }: StateVersion): RegionState {
     const parsed = parseState(text, this.clock.now())
     if ('state' in parsed && parsed.state.lease?.holder.raw === this.#leaseHolder)
       return parsed.state

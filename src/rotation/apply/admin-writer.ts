@@ -3,7 +3,7 @@ import { formatCluster, hsmIdsOf } from '../../core/model/cluster.js'
 import { sameUser } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
 import type { FamilyContext } from '../../family/context/family.js'
-import { logIn, recordRefusal, refusedError } from '../../family/logins/login.js'
+import { logIn, loginRefusedError, recordRefusal } from '../../family/logins/login.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import { setUserRecord } from '../../family/state/document.js'
 import { generationWith } from '../../family/state/history.js'
@@ -44,7 +44,7 @@ export class AdminWriter extends HsmWriter {
       const failure = await logIn(this.family.io, session, target, second)
       if (failure === null) continue
       await recordRefusal(cluster, second, [target])
-      throw refusedError(target, second, failure)
+      throw loginRefusedError(target, second, failure)
     }
     await this.#setOtherAdmin(session, cluster, second)
     for (const target of cluster.targets) this.markVerified(target)

@@ -20,7 +20,7 @@ import {
   generationById,
   generationWith,
   type History,
-  isKnown,
+  isKnownCredential,
   newGeneration,
   withGeneration,
 } from '../../family/state/history.js'
@@ -154,7 +154,7 @@ async function tryLogins(
   // In a stopped Region, an unfinished change has probably replaced a password that lockstep knows.
   // Don't try that password, because a failed login counts toward locking the user.
   const toTry = credentials.filter(
-    (credential) => !isStopped(planned) || !isKnown(history, credential),
+    (credential) => !isStopped(planned) || !isKnownCredential(history, credential),
   )
   const results = []
   for (const cluster of planned.clusters) {
@@ -232,7 +232,7 @@ function goalOf(
 
 function acceptedByWholeClusters({ results }: PublishedCredentials): ConfirmedCredential[] {
   return results
-    .filter(({ isAccepted, cluster }) => isAccepted && cluster.isWhole)
+    .filter(({ isAccepted, cluster }) => isAccepted && cluster.coversAllHsms)
     .map(({ cluster, credential }) => ({ ...credential, clusterId: cluster.clusterId }))
 }
 

@@ -6,7 +6,7 @@ import { hsmIdsOf } from '../../core/model/cluster.js'
 import { findUser, formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
 import type { FamilyContext } from '../../family/context/family.js'
-import { type FailedLogin, hasRefused, refusedError } from '../../family/logins/login.js'
+import { type FailedLogin, hasRefused, loginRefusedError } from '../../family/logins/login.js'
 import type { LoginGuard } from '../../family/logins/login-guard.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import { includesCredential } from '../../family/secrets/credentials.js'
@@ -163,11 +163,12 @@ export class HsmWriter {
       for (const credential of this.goalOf(cluster).credentials) {
         // An undo leaves a target alone that got no write, even if it has refused this password.
         const isRefused = hasRefused(cluster, credential, target)
-        if (isRefused && this.verifiedAt([target]) === null) throw refusedError(target, credential)
+        if (isRefused && this.verifiedAt([target]) === null)
+          throw loginRefusedError(target, credential)
         const failure = await this.guard.verifyLogin(cluster, target, credential)
         if (failure === null) continue
         this.#forgetVerified(cluster)
-        throw refusedError(target, credential, failure).withRemedy(
+        throw loginRefusedError(target, credential, failure).withRemedy(
           "They may read a cached copy of the secret, as with External Secrets or AWS's caching clients. Let after-change refresh that copy before it starts them.",
         )
       }
@@ -289,7 +290,7 @@ export class HsmWriter {
     }
     if (failure) throw writeError(this.family, write, failure)
     const failedLogin = await this.#verify(write, 'verified')
-    if (failedLogin) throw refusedError(write.target, write.credential, failedLogin)
+    if (failedLogin) throw loginRefusedError(write.target, write.credential, failedLogin)
   }
 
   /**

@@ -13,7 +13,7 @@ import { formatCluster } from '../../core/model/cluster.js'
 import type { Credential } from '../../core/model/password.js'
 import { formatList, pluralize } from '../../core/text/format.js'
 import { keysDetail } from '../../family/keys/key-findings.js'
-import { isPublic } from '../../family/keys/keys.js'
+import { isPublicKey } from '../../family/keys/keys.js'
 import { shareOwnKeys } from '../../family/keys/share-keys.js'
 import { noKeysError } from '../../family/logins/login.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
@@ -128,7 +128,7 @@ async function seesNoKey(
   credential: Credential,
 ): Promise<boolean> {
   if (progress.bothSeeKeys.has(cluster.clusterId)) return false
-  return (await writer.listKeys(cluster, credential)).every(isPublic)
+  return (await writer.listKeys(cluster, credential)).every(isPublicKey)
 }
 
 /**
@@ -168,7 +168,7 @@ async function shareOnCluster(
     io: family.io,
     guard,
     user: next.user,
-    listTheirs: () => writer.listKeys(cluster, next),
+    listRecipientKeys: () => writer.listKeys(cluster, next),
     beforeSend: () => leases.confirm([cluster.region]),
   }
   const result = await catchExpected(shareOwnKeys({ cluster, credential }, sharing))

@@ -15,7 +15,7 @@ import { UntrustedText } from '../../core/text/printable.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import type { Region } from '../../family/regions/region.js'
 import type { Outage, RegionState } from '../../family/state/document.js'
-import { isSameOutage, openOutage } from '../../family/state/outages.js'
+import { isSameOutage, openOutageOf } from '../../family/state/outages.js'
 import { LeaseLostError, type StoredState } from '../../family/state/stored-state.js'
 import { inFlightOnTaking, withInFlightWrite } from '../plan/in-flight-writes.js'
 import type { Retries } from './retries.js'
@@ -195,7 +195,7 @@ class Lease {
       this.#extend(draft)
     })
     this.state.markLeaseTaken(this.holder)
-    this.#knownOutage = openOutage(this.state.document)
+    this.#knownOutage = openOutageOf(this.state.document)
     this.#renewals = this.#keepRenewing()
   }
 
@@ -254,7 +254,7 @@ class Lease {
   }
 
   #lookForOutage(document: RegionState): void {
-    this.hasNewOutage ||= !isSameOutage(openOutage(document), this.#knownOutage)
+    this.hasNewOutage ||= !isSameOutage(openOutageOf(document), this.#knownOutage)
   }
 
   #isRenewalDue(): boolean {

@@ -6,7 +6,7 @@ import {
   activeClustersWithState,
   changeableClusters,
 } from '../../family/regions/targets.js'
-import { isKnown } from '../../family/state/history.js'
+import { isKnownCredential } from '../../family/state/history.js'
 import { HsmFailure } from '../../hsm/api/hsm-client.js'
 import { affectsApplications } from '../model/change-rules.js'
 import { regionNames } from '../plan/stages.js'
@@ -107,7 +107,8 @@ export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWit
 
 /** Tells whether a Region's applications were running with passwords that the state has. */
 function canGoBack({ history }: Run, goal: RegionGoal): boolean {
-  const isStored = goal.publishedId !== null && goal.published.every((one) => isKnown(history, one))
+  const isStored =
+    goal.publishedId !== null && goal.published.every((one) => isKnownCredential(history, one))
   return isStored && !wasStopped(goal) && !goal.wasRefusing
 }
 

@@ -15,7 +15,7 @@ import {
   generationWith,
   hasCredential,
   hasSameDecision,
-  isKnown,
+  isKnownCredential,
   isPending,
   mergeHistories,
   pruneHistory,
@@ -64,7 +64,7 @@ export function recordInactive(
   { cluster, credential }: InactiveUser,
 ): Promise<void> {
   return updateEach(stage, [goal], (draft) => {
-    const verified = cluster.isWhole ? generationWith(draft, [credential]) : undefined
+    const verified = cluster.coversAllHsms ? generationWith(draft, [credential]) : undefined
     setUserRecord(draft, cluster.clusterId, credential.user, {
       generation: verified?.id ?? null,
       refused: [],
@@ -140,7 +140,7 @@ export function recordRelease(
     // Once a cluster is marked as verified, an unknown password in the secret counts as set by a
     // person, and stops a repair (see `driftedCredentials`). So don't mark any while the applications
     // still have a password from before lockstep.
-    if (goal.published.every((credential) => isKnown(run.history, credential)))
+    if (goal.published.every((credential) => isKnownCredential(run.history, credential)))
       markVerified(draft, stage, goal)
   })
 }
@@ -166,7 +166,7 @@ function endOfDecision(
 function hasGotDesired({ writer, history }: StageRun, goal: RegionGoal): boolean {
   if (goal.isUnstored || goal.generation.id !== desiredGeneration(history)?.id) return false
   return goal.clusters.every(
-    ({ isWhole, targets }) => isWhole && writer.verifiedAt(targets) !== null,
+    ({ coversAllHsms, targets }) => coversAllHsms && writer.verifiedAt(targets) !== null,
   )
 }
 
@@ -226,12 +226,12 @@ function markVerified(draft: RegionState, { writer, history }: StageRun, goal: R
   // Forget all refusals only if the desired generation was set. After an undo, the new password's
   // refusals must stay, or each further run could add a failed login.
   const forgotten = generation === desiredGeneration(history)?.id ? { refused: [] } : {}
-  for (const { clusterId, targets, isWhole } of goal.clusters) {
+  for (const { clusterId, targets, coversAllHsms } of goal.clusters) {
     const verifiedAt = writer.verifiedAt(targets)
     if (verifiedAt === null) continue
     for (const credential of goal.credentials) forgetRefusal(draft, clusterId, credential)
     // A skipped HSM may have any password, so its cluster stays unknown.
-    if (!isWhole) continue
+    if (!coversAllHsms) continue
     for (const { user } of goal.credentials) {
       const record = setUserRecord(draft, clusterId, user, { generation, ...forgotten })
       record.verifiedAt = isoTime(verifiedAt)

@@ -11,7 +11,11 @@ import {
   hasAllCredentials,
   includesCredentials,
 } from '../../family/secrets/credentials.js'
-import { fallbackGeneration, generationById, isKnown } from '../../family/state/history.js'
+import {
+  fallbackGeneration,
+  generationById,
+  isKnownCredential,
+} from '../../family/state/history.js'
 import { HsmFailure } from '../../hsm/api/hsm-client.js'
 import type { Target } from '../../hsm/api/target.js'
 import { earliestSafeWriteAt } from '../plan/in-flight-writes.js'
@@ -101,7 +105,7 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
   // that an earlier run had stopped, an undo would only repeat what has just failed.
   const wasTried = goal.listings.length === 0 || goal.published.length === credentials.length
   const canReturn = wasStopped(goal)
-    ? !isSame && goal.published.every((credential) => isKnown(history, credential))
+    ? !isSame && goal.published.every((credential) => isKnownCredential(history, credential))
     : wasTried && !goal.wasRefusing && includesCredentials(credentials, goal.published)
   if (!canReturn || !hasAllCredentials(family.settings, credentials)) return null
 

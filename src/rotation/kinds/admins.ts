@@ -8,7 +8,7 @@ import type { ClusterSettings } from '../../family/settings/settings.js'
 import type { Generation } from '../../family/state/document.js'
 import {
   desiredGeneration,
-  isKnown,
+  isKnownCredential,
   newGeneration,
   withGeneration,
 } from '../../family/state/history.js'
@@ -86,7 +86,7 @@ function choose(
 
   let history = storedHistory(context)
   for (const credential of confirmed) {
-    if (isKnown(history, credential)) continue
+    if (isKnownCredential(history, credential)) continue
     const adopted = newGeneration([credential], 'given', Date.parse(next.createdAt))
     // Only the very first password gets a decision, so that `password get --at` finds it.
     history =

@@ -13,7 +13,7 @@ import {
 import {
   desiredGeneration,
   generationWith,
-  isKnown,
+  isKnownCredential,
   isUnfinished,
   newGeneration,
 } from '../../family/state/history.js'
@@ -127,7 +127,7 @@ async function confirmCurrent(
   const published = allPublishedCredentials(context)
   const clusters = regions.flatMap((listed) => listed.clusters)
   const unknown = credentialsToSet(context, given).filter(
-    (credential) => !isKnown(history, credential),
+    (credential) => !isKnownCredential(history, credential),
   )
   for (const credential of unknown) {
     if (includesCredential(given.current, credential) && includesCredential(published, credential))

@@ -7,7 +7,7 @@ import { toStep } from '../../family/next-step/to-step.js'
 import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
 import {
   desiredGeneration,
-  isKnown,
+  isKnownCredential,
   isUnfinished,
   lastRotation,
   rollbackTarget,
@@ -54,7 +54,7 @@ function requireReady(context: ChangeContext, given: GivenPasswords): void {
 function remedyWithoutTarget(context: ChangeContext): Step | null {
   const history = storedHistory(context)
   const published = allPublishedCredentials(context).find(
-    (credential) => !isKnown(history, credential),
+    (credential) => !isKnownCredential(history, credential),
   )
   if (published) {
     const advice = adviseTypingCurrent(inputsOf(context), published.user, 'if-secret-has-previous')

@@ -12,9 +12,9 @@ import {
   includesCredential,
   onePerIdentity,
 } from '../../family/secrets/credentials.js'
-import { PROMPT } from '../../family/settings/password-source.js'
+import { PROMPT_SOURCE } from '../../family/settings/password-source.js'
 import type { FamilySettings } from '../../family/settings/settings.js'
-import { isKnown, newGeneration } from '../../family/state/history.js'
+import { isKnownCredential, newGeneration } from '../../family/state/history.js'
 import {
   type ChangeContext,
   type DesiredPasswords,
@@ -64,7 +64,7 @@ function sourcesOf(
   const inUse = credentialsInUse(context, [])
   if (context.request.asksForCurrent) {
     for (const [user] of identitiesWithoutPassword(settings, [...current, ...inUse]))
-      current.push({ user, source: PROMPT, mayBeEmpty: true })
+      current.push({ user, source: PROMPT_SOURCE, mayBeEmpty: true })
   }
   const users = usersToSet(settings, [...current, ...inUse])
   return { current, next: matchUsers('--new-password', newPasswords, users) }
@@ -112,7 +112,7 @@ async function confirmCurrent(
   const { family, request } = context
   const history = storedHistory(context)
   const current = credentialsInUse(context, given.current)
-  const unknown = current.filter((credential) => !isKnown(history, credential))
+  const unknown = current.filter((credential) => !isKnownCredential(history, credential))
   const canAdopt = unknown.length > 0 && hasAllCredentials(family.settings, current)
   if (canAdopt && (await sourceAccepts(context, given, unknown))) return current
   if (request.attempt && history.decisions.length === 0) {
@@ -165,7 +165,7 @@ function choose(
 
   // A current password that is unknown and wasn't confirmed may have replaced the stored one after a
   // leak. Then there is no rollback, which would restore the leaked password.
-  const isStored = current.every((credential) => isKnown(history, credential))
+  const isStored = current.every((credential) => isKnownCredential(history, credential))
   const adopted = confirmed.length > 0 ? newGeneration(confirmed, 'given', clock.now()) : undefined
   const previous = isStored ? generationInUse(context) : adopted
   if (adopted) history = withOwnDecision(context, history, adopted, { kind: 'adopt' })

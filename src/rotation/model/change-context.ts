@@ -5,12 +5,12 @@ import type { Credential } from '../../core/model/password.js'
 import type { Skip } from '../../core/model/skip.js'
 import { UntrustedText } from '../../core/text/printable.js'
 import type { FamilyContext } from '../../family/context/family.js'
-import type { GivenCredential, UserSource } from '../../family/context/given-passwords.js'
+import type { GivenCredential, UserPasswordSource } from '../../family/context/given-passwords.js'
 import type { LoginGuard } from '../../family/logins/login-guard.js'
 import type { Condition } from '../../family/regions/condition.js'
 import { CONDITIONS, conditionOf } from '../../family/regions/condition.js'
 import type { Region } from '../../family/regions/region.js'
-import { historyOf, losesPassword } from '../../family/regions/region.js'
+import { historyOf, replacesPublishedPassword } from '../../family/regions/region.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import {
   type Decision,
@@ -52,8 +52,8 @@ export interface LeasedContext extends ChangeContext {
 
 /** Where the passwords of `--current-password` and `--new-password` come from. */
 export interface PasswordSources {
-  readonly current: readonly UserSource[]
-  readonly next: readonly UserSource[]
+  readonly current: readonly UserPasswordSource[]
+  readonly next: readonly UserPasswordSource[]
 }
 
 /**
@@ -147,5 +147,5 @@ export function losesService(
   next: readonly Credential[],
 ): boolean {
   const { isDown } = CONDITIONS[conditionInChange(scope, listed, current)]
-  return isDown || losesPassword(listed.region, current, next)
+  return isDown || replacesPublishedPassword(listed.region, current, next)
 }

@@ -13,7 +13,7 @@ import {
   matchUsers,
   typedCredentials,
   type UserPasswordFlag,
-  type UserSource,
+  type UserPasswordSource,
 } from '../../family/context/given-passwords.js'
 import {
   clearRefusal,
@@ -98,7 +98,7 @@ export function generationInUse(context: ChangeContext): Generation | undefined 
 export function currentSources(
   context: ChangeContext,
   flags: readonly UserPasswordFlag[],
-): UserSource[] {
+): UserPasswordSource[] {
   const { users } = context.family.settings
   return matchUsers('--current-password', flags, users, usersInUse(context, []))
 }

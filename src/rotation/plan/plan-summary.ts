@@ -4,11 +4,11 @@ import { hsmIdsOf } from '../../core/model/cluster.js'
 import { formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
 import { isStopped } from '../../family/regions/condition.js'
 import {
+  desiredPasswordName,
   historyOf,
-  losesPassword,
-  nameOfDesired,
   publishedCredentials,
   readableRegions,
+  replacesPublishedPassword,
 } from '../../family/regions/region.js'
 import {
   credentialFor,
@@ -120,7 +120,7 @@ function passwordToSet({ kind, allRegions, choice, sources }: Plan): PlanSummary
   const stored = generationById(history, chosen?.id)
   if (stored === undefined) return 'current'
   const name = hasSameDecision(history, choice.history)
-    ? nameOfDesired(regions)
+    ? desiredPasswordName(regions)
     : rulesOfLastDecision(choice.history).passwordName
   return { createdAt: stored.createdAt, name }
 }
@@ -164,7 +164,7 @@ function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): Sta
     awaitsHook:
       isStopped(planned) &&
       String(changing?.error) === 'HOOK_FAILED' &&
-      !losesPassword(region, published, expected),
+      !replacesPublishedPassword(region, published, expected),
     isDegraded: conditionInChange(plan, planned) === 'degraded',
     publishes: outdatedSecrets(planned).map(({ secret }) => secret.name),
   }
@@ -232,7 +232,7 @@ function notesOnRegion(plan: Plan, planned: RegionPlan): PlanNote[] {
     const replicas = secret.outsideReplicas(plan.family.settings)
     if (replicas) notes.push({ type: 'outside-replicas', replicas })
   }
-  for (const { clusterId } of clusters.filter(({ isWhole }) => !isWhole))
+  for (const { clusterId } of clusters.filter(({ coversAllHsms }) => !coversAllHsms))
     notes.push({ type: 'skipped-hsm', clusterId })
   return [...notes, ...expected.flatMap(({ user }) => notesOnMissingUser(plan, planned, user))]
 }

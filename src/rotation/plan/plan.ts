@@ -17,7 +17,7 @@ import { requireClones } from '../../core/model/clones.js'
 import { activeHsms, type Cluster, requireDistinctAddresses } from '../../core/model/cluster.js'
 import { type Credential, generatePassword } from '../../core/model/password.js'
 import { formatList, formatMinute } from '../../core/text/format.js'
-import type { GivenCredential, UserSource } from '../../family/context/given-passwords.js'
+import type { GivenCredential, UserPasswordSource } from '../../family/context/given-passwords.js'
 import { requireAdminAllowed } from '../../family/logins/admin-login.js'
 import { adminScopeOf } from '../../family/logins/admin-scope.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
@@ -36,7 +36,7 @@ import { credentialsOf } from '../../family/secrets/credentials.js'
 import type { PublishedSecret } from '../../family/secrets/published-secret.js'
 import { asksForPassphrase, type FamilySettings } from '../../family/settings/settings.js'
 import { requireHsmsLeft } from '../../family/settings/skip.js'
-import { hasUser, isUnfinished } from '../../family/state/history.js'
+import { hasPasswordFor, isUnfinished } from '../../family/state/history.js'
 import { liveLease } from '../../family/state/lease.js'
 import type { StoredState } from '../../family/state/stored-state.js'
 import { HsmFailure, type UserListing } from '../../hsm/api/hsm-client.js'
@@ -206,7 +206,7 @@ function draftPlan(input: PlanInput): Draft {
   return { ...context, sources, placeholders, choice: kind.choose(context, placeholders, []) }
 }
 
-function placeholderFor({ user }: UserSource): GivenCredential {
+function placeholderFor({ user }: UserPasswordSource): GivenCredential {
   return { user, password: generatePassword(), isTyped: false }
 }
 
@@ -339,7 +339,7 @@ function requireUsersExist(plan: Plan): void {
   const history = storedHistory(plan)
   const listings = plan.regions.flatMap((planned) => planned.listings)
   for (const user of usersInUse(plan, plan.placeholders.current)) {
-    if (!hasUser(history, user)) requireUserListed(listings, user)
+    if (!hasPasswordFor(history, user)) requireUserListed(listings, user)
   }
 }
 

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globa
 import { generateIdentity } from 'age-encryption'
 import type { Aws, AwsScope } from '../../../src/aws/aws.js'
 import { Secret } from '../../../src/core/text/secret.js'
-import type { FamilyContext, OpenOptions } from '../../../src/family/context/family.js'
+import type { FamilyContext, OpenFamilyOptions } from '../../../src/family/context/family.js'
 import {
   parseAdminPassword,
   parsePasswordSource,
@@ -239,7 +239,7 @@ describe('an open family', () => {
   })
 })
 
-function open(keys?: object, options?: OpenOptions): Promise<FamilyContext> {
+function open(keys?: object, options?: OpenFamilyOptions): Promise<FamilyContext> {
   return openInFolder(folder, io, keys, options)
 }
 

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   type FamilyContext,
-  type OpenOptions,
+  type OpenFamilyOptions,
   openFamily,
 } from '../../../src/family/context/family.js'
 import { parseSettings } from '../../../src/family/settings/settings-file.js'
@@ -14,7 +14,7 @@ export async function openInFolder(
   folder: string,
   io: RecordingIo,
   keys: object = {},
-  options?: OpenOptions,
+  options?: OpenFamilyOptions,
 ): Promise<FamilyContext> {
   const payments = {
     source: `${US}/${A}`,

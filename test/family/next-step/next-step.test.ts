@@ -15,7 +15,7 @@ import { LockstepCommand } from '../../../src/core/errors/command.js'
 import { NO_GLOBAL_FLAGS } from '../../../src/core/errors/global-flags.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import { mostUrgentStep } from '../../../src/family/next-step/several-families.js'
-import { PROMPT } from '../../../src/family/settings/password-source.js'
+import { PROMPT_SOURCE } from '../../../src/family/settings/password-source.js'
 import { readStatus } from '../../../src/status/status-report.js'
 import { errorOf } from '../../assertions/errors.js'
 import { commandsIn, expectScreen, stepText, textOf } from '../../assertions/screens.js'
@@ -109,7 +109,7 @@ test.each([
 test("a refused password that is typed twice costs one login, and the step doesn't ask for it again", async () => {
   const world = await rotatedWorld()
   world.typed.push(BY_HAND, BY_HAND)
-  const currentPasswords = [{ user: null, source: PROMPT }]
+  const currentPasswords = [{ user: null, source: PROMPT_SOURCE }]
   const { remedy } = await errorOf(world.change('repair', { currentPasswords }))
   expect(
     world.calls.matching({ name: 'login', region: EU, outcome: 'login-refused' }),

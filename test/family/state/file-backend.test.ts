@@ -7,7 +7,7 @@ import { generateIdentity, identityToRecipient } from 'age-encryption'
 import type { RegionName } from '../../../src/core/ids.js'
 import { errnoOf, writeFileAtomically } from '../../../src/core/os/files.js'
 import { Secret } from '../../../src/core/text/secret.js'
-import type { Version } from '../../../src/family/state/backend.js'
+import type { StateVersion } from '../../../src/family/state/backend.js'
 import { FileBackend } from '../../../src/family/state/file-backend.js'
 import { FileKey } from '../../../src/family/state/file-key.js'
 import { StoredState } from '../../../src/family/state/stored-state.js'
@@ -138,7 +138,7 @@ function openState(stateKey = `# created: 2026\n${IDENTITY}\n`, region = REGION)
   return new FileBackend(region, async () => key)
 }
 
-async function append(text: string, state = openState()): Promise<Version> {
+async function append(text: string, state = openState()): Promise<StateVersion> {
   return state.write(await state.read(), new Secret(text))
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../../src/check/check-family.js'
 import { Secret } from '../../../src/core/text/secret.js'
-import type { OpenOptions } from '../../../src/family/context/family.js'
+import type { OpenFamilyOptions } from '../../../src/family/context/family.js'
 import type { PasswordSource } from '../../../src/family/settings/password-source.js'
 import type { ClusterSettings } from '../../../src/family/settings/settings.js'
 import { getPassword, type PasswordRequest } from '../../../src/password-delivery/get-password.js'
@@ -39,7 +39,11 @@ const COLD: Layout = {
   ],
 }
 
-function startAdminRotation(world: World, request?: Partial<ChangeOptions>, options?: OpenOptions) {
+function startAdminRotation(
+  world: World,
+  request?: Partial<ChangeOptions>,
+  options?: OpenFamilyOptions,
+) {
   return world.start(
     (family) => rotateAdmins(family, { confirm: world.confirm, ...request }),
     options,
