@@ -30,11 +30,11 @@ export interface AwsScope extends Identity {
 export interface Aws {
   /** The lost Regions that haven't answered in time, and that this command no longer waits for. */
   readonly timedOutRegions: ReadonlySet<RegionName>
+  /** Adds a lost Region to `timedOutRegions`. */
+  markTimedOut(region: RegionName): void
   /**
    * Signs in, and returns a CloudHSM client for the scope's Region.
-   * Adds a lost Region to `timedOutRegions`. */
-  markTimedOut(region: RegionName): void
-  /** @param options.retries false for a call that must not be repeated, whatever the profile says
+   * @param options.retries false for a call that must not be repeated, whatever the profile says
    */
   cloudHsm(scope: AwsScope, options?: { retries: boolean }): Promise<CloudHSMV2Client>
   /** Signs in, and returns a Secrets Manager client for the scope's Region. */
