@@ -241,7 +241,7 @@ async function runChecks(
   throwIfInterrupted(io.signal)
   const familyFindings = new Findings(null)
 
-  const { answers: allAnswers, skip } = await fetchAllRegions(
+  const { responses: allAnswers, skip } = await fetchAllRegions(
     family,
     options.skip ?? Skip.NOTHING,
     fetchClustersAndState,

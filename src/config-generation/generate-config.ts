@@ -108,8 +108,8 @@ export async function generateConfig(
     config,
     servers,
     warnings: [
-      ...inheritanceWarnings(base, members),
-      ...servers.flatMap((server) => sharingWarnings(server, listed)),
+      ...certificateWarnings(base, members),
+      ...servers.flatMap((server) => sharedAddressWarnings(server, listed)),
       ...warnings,
     ],
   }
@@ -139,11 +139,11 @@ export function stepsToTry(
     case 'cloudhsm-cli': {
       // Leave out `--config` for the host's own file, because some versions of CloudHSM CLI read
       // only that file, and have no such option.
-      const own = [
+      const hostPaths = [
         UTILITY_LOCATIONS[config.utility].config,
         resolve(configPath(config.utility, clientConfig)),
       ]
-      const option = !own.includes(resolve(path)) && `--config ${shellQuote(path)}`
+      const option = !hostPaths.includes(resolve(path)) && `--config ${shellQuote(path)}`
       const cluster = `--cluster-id ${servers[0]?.clusterId}`
       const command = ExternalCommand.of(program, 'interactive', option, cluster)
       return [{ instruction: 'Try it with CloudHSM CLI:', command }]
@@ -156,8 +156,8 @@ function mergeForCmu(
   known: KnownClusters,
   { base, isUpdate }: GenerateOptions,
 ): GeneratedConfig {
-  const old = base.content?.utility === 'cmu' ? base.content.document : undefined
-  const document = mergedCmuConfig(members, known, base.entries, isUpdate ? old : undefined)
+  const oldDocument = base.content?.utility === 'cmu' ? base.content.document : undefined
+  const document = mergedCmuConfig(members, known, base.entries, isUpdate ? oldDocument : undefined)
   const hostnames = document.servers.map(({ hostname }) => hostname)
   const servers = serversOf(members)
     .map((hsm) => ({ ...hsm, serverId: hostnames.findIndex((name) => hasAddress(hsm, name)) }))
@@ -165,7 +165,7 @@ function mergeForCmu(
   return {
     config: { utility: 'cmu', document },
     servers,
-    warnings: cmuWarnings(document, servers, base.path, old),
+    warnings: cmuWarnings(document, servers, base.path, oldDocument),
   }
 }
 
@@ -175,9 +175,11 @@ function mergeForCli(
   options: GenerateOptions,
 ): GeneratedConfig {
   const { base, isUpdate } = options
-  const old = base.content?.utility === 'cloudhsm-cli' ? base.content.document : undefined
+  const oldDocument = base.content?.utility === 'cloudhsm-cli' ? base.content.document : undefined
   const document =
-    isUpdate && old ? updatedCliConfig(members, known, old) : newCliConfig(members, old)
+    isUpdate && oldDocument
+      ? updatedCliConfig(members, known, oldDocument)
+      : newCliConfig(members, oldDocument)
   return {
     config: { utility: 'cloudhsm-cli', document },
     servers: serversOf(members),
@@ -192,10 +194,10 @@ function serversOf(members: readonly RoutedClone[]): Server[] {
 }
 
 /**
- * Warns if `base` lists servers, but none of this family, so that the certificates are a guess.
- * Checking the first cluster is enough, since any clone's entry would have matched it.
+ * Returns a warning if `base` lists servers, but none of this family, so that the certificates are
+ * a guess. Checking the first cluster is enough, since any clone's entry would have matched it.
  */
-function inheritanceWarnings(base: HostConfig, [member]: readonly RoutedCluster[]): string[] {
+function certificateWarnings(base: HostConfig, [member]: readonly RoutedCluster[]): string[] {
   const hasServers = base.entries.some(({ hostnames }) => hostnames.length > 0)
   if (!hasServers || !member || ['own', 'clone'].includes(member.entry.from)) return []
   return [
@@ -204,41 +206,43 @@ function inheritanceWarnings(base: HostConfig, [member]: readonly RoutedCluster[
 }
 
 /**
- * Warns if another cluster has an HSM at the same address. Sessions trust that an address in the
- * client config leads to the cluster for which it's listed.
+ * Returns a warning for each other cluster that has an HSM at the same address. Sessions trust that
+ * an address in the client config leads to the cluster for which it's listed.
  */
-function sharingWarnings(server: Server, listed: readonly Cluster[]): string[] {
+function sharedAddressWarnings(server: Server, listed: readonly Cluster[]): string[] {
   const address = hostnameOf(server)
   return otherClustersAt(address, server.clusterId, listed).map(
-    (other) =>
-      `${formatCluster(other)} also has an HSM at ${address}. Check that this host routes that address to ${server.clusterId}.`,
+    (cluster) =>
+      `${formatCluster(cluster)} also has an HSM at ${address}. Check that this host routes that address to ${server.clusterId}.`,
   )
 }
 
+/** Returns warnings about servers outside the family, and about server IDs that have changed. */
 function cmuWarnings(
   document: CmuDocument,
-  own: readonly Server[],
+  familyServers: readonly Server[],
   basePath: string,
-  old: CmuDocument | undefined,
+  oldDocument: CmuDocument | undefined,
 ): string[] {
   const warnings: string[] = []
   for (const [serverId, { hostname }] of document.servers.entries()) {
-    const hsm = own.find((server) => server.serverId === serverId)
+    const hsm = familyServers.find((server) => server.serverId === serverId)
     if (hsm === undefined) {
       warnings.push(
         `Server ${serverId} is ${hostname}, which isn't in these clusters. In global mode, CMU changes users on that server too.`,
       )
     }
-    const was = old?.servers[serverId]?.hostname ?? hostname
-    const isSame = hsm ? hasAddress(hsm, was) : was === hostname
-    if (isSame || !isHostname(was)) continue
+    const oldHostname = oldDocument?.servers[serverId]?.hostname ?? hostname
+    const isSame = hsm ? hasAddress(hsm, oldHostname) : oldHostname === hostname
+    if (isSame || !isHostname(oldHostname)) continue
     warnings.push(
-      `Server ${serverId} was ${was} in ${basePath}, and is ${hostname} in the new config. Check scripts that use this server ID.`,
+      `Server ${serverId} was ${oldHostname} in ${basePath}, and is ${hostname} in the new config. Check scripts that use this server ID.`,
     )
   }
   return warnings
 }
 
+/** Returns warnings about disabled HSMs, and about scripts that will now need `--cluster-id`. */
 function cliWarnings({ clusters }: CliDocument, { base, isUpdate }: GenerateOptions): string[] {
   const warnings: string[] = []
   for (const { cluster } of clusters) {

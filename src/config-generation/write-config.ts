@@ -33,7 +33,7 @@ export interface ConfigRequest {
   readonly base?: string | undefined
   readonly utility?: UtilityName | undefined
   readonly skip?: Skip | undefined
-  /** Compare with the `out` file, but don't write it. */
+  /** Whether to only compare with the `out` file, and not write it. */
   readonly check?: boolean | undefined
 }
 
@@ -61,15 +61,22 @@ export interface ConfigResult extends Omit<GeneratedConfig, 'warnings'> {
  * @throws {LockstepError} `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`, and those of `chooseClusters`
  */
 export async function writeConfig(
-  from: FamilyContext | ClusterSelector,
+  selection: FamilyContext | ClusterSelector,
   request: ConfigRequest,
 ): Promise<ConfigResult> {
   const { out, check } = request
   const oldText = out !== undefined && existsSync(out) ? await readText(out) : ''
-  const existing = out !== undefined && oldText !== '' ? parseHostConfig(out, oldText) : null
-  const generated = await generate(from, request, existing)
-  const result = { ...generated, isNew: existing === null, diff: '', changed: false, backup: null }
-  if (out === undefined || isDeepStrictEqual(existing?.content, generated.config)) return result
+  const existingConfig = out !== undefined && oldText !== '' ? parseHostConfig(out, oldText) : null
+  const generated = await generateForRequest(selection, request, existingConfig)
+  const result = {
+    ...generated,
+    isNew: existingConfig === null,
+    diff: '',
+    changed: false,
+    backup: null,
+  }
+  if (out === undefined || isDeepStrictEqual(existingConfig?.content, generated.config))
+    return result
 
   const indent = /^[ \t]+(?=\S)/m.exec(oldText)?.[0] ?? 4
   const newText = `${JSON.stringify(generated.config.document, null, indent)}\n`
@@ -79,30 +86,36 @@ export async function writeConfig(
   })
   if (check) return { ...result, diff }
 
-  throwIfInterrupted(from.io.signal)
-  const backup = existing && (await backUp(out))
+  throwIfInterrupted(selection.io.signal)
+  const backup = existingConfig && (await backUp(out))
   await writeFileAtomically(out, newText)
   return { ...result, diff, changed: true, backup }
 }
 
-async function generate(
-  from: FamilyContext | ClusterSelector,
-  { base: basePath, utility: flag, skip = Skip.NOTHING }: ConfigRequest,
-  existing: HostConfig | null,
+/** Chooses the clusters, the utility and the base config, and generates the merged config. */
+async function generateForRequest(
+  selection: FamilyContext | ClusterSelector,
+  { base: basePath, utility: requestedUtility, skip = Skip.NOTHING }: ConfigRequest,
+  existingConfig: HostConfig | null,
 ): Promise<Omit<ConfigResult, 'isNew' | 'diff' | 'changed' | 'backup'>> {
-  const named = basePath ? parseHostConfig(basePath, await readText(basePath)) : existing
-  const { clusters, cold, omitted, listed } = await chooseClusters(from, skip)
+  const configToUpdate = basePath
+    ? parseHostConfig(basePath, await readText(basePath))
+    : existingConfig
+  const { clusters, cold, omitted, listed } = await chooseClusters(selection, skip)
 
-  const installation: Installation = 'settings' in from ? from.settings : {}
-  const usual = installation.utility ?? chooseUtility(installation, clusters)
-  const choice = flag ?? (existing ?? named)?.content?.utility ?? usual
+  const installation: Installation = 'settings' in selection ? selection.settings : {}
+  const defaultUtility = installation.utility ?? chooseUtility(installation, clusters)
+  const choice =
+    requestedUtility ?? (existingConfig ?? configToUpdate)?.content?.utility ?? defaultUtility
   const utility = chooseUtility({ utility: choice }, clusters)
   // The family's `client-config` is for the family's usual utility, so ignore it for the other
   // utility.
-  const base = named ?? (await readHostConfig(utility, utility === usual ? installation : {}))
+  const base =
+    configToUpdate ??
+    (await readHostConfig(utility, utility === defaultUtility ? installation : {}))
   requireUtility(base, utility)
 
-  const options = { utility, base, isUpdate: named !== null, listed, omitted, skip }
+  const options = { utility, base, isUpdate: configToUpdate !== null, listed, omitted, skip }
   const generated = await generateConfig(clusters, options)
   const warnings = [
     ...cold.map((cluster) => `${formatCluster(cluster)} has no HSMs, so it isn't in the config.`),

@@ -31,14 +31,17 @@ export interface ClusterSelector {
   readonly aws: Aws
   readonly io: Io
   /**
-   * With one `--cluster`, use it and its clones. With several, use exactly those. With none, use
-   * the only group found.
+   * The values of `--cluster`. With one, use that cluster and its clones. With several, use
+   * exactly those. With none, use the only group found.
    */
   readonly refs: readonly ClusterRef[]
   readonly profiles?: readonly string[] | undefined
-  /** Limits the search to these Regions and the Regions of `refs`. */
+  /** The only Regions to search, besides those of `refs`. */
   readonly regions?: readonly RegionName[] | undefined
-  /** Without `refs`, these clusters and their clones are chosen only if there are no others. */
+  /**
+   * The clusters that are already in lockstep.yaml. Without `refs`, they and their clones are
+   * chosen only if there are no others.
+   */
   readonly known?: readonly ClusterSettings[] | undefined
 }
 
@@ -59,7 +62,7 @@ export interface ChosenClusters {
   readonly failures: readonly RegionFailure[]
 }
 
-interface Found {
+interface FoundClusters {
   readonly clones: readonly Cluster[]
   readonly listed: readonly Cluster[]
   readonly failures?: readonly RegionFailure[]
@@ -73,11 +76,13 @@ interface Found {
  *   of the `AWS_` codes
  */
 export async function chooseClusters(
-  from: FamilyContext | ClusterSelector,
+  selection: FamilyContext | ClusterSelector,
   skip = Skip.NOTHING,
 ): Promise<ChosenClusters> {
-  const isFamily = 'settings' in from
-  const found = isFamily ? await listFamily(from, skip) : await findNamed(from, skip)
+  const isFamily = 'settings' in selection
+  const found = isFamily
+    ? await listFamilyClusters(selection, skip)
+    : await findBySelector(selection, skip)
   const { clones, listed, failures = [] } = found
   requireClones(clones)
   requireKnownHsms(skip, hsmIdsOf(clones))
@@ -91,13 +96,13 @@ export async function chooseClusters(
     })
   }
   const cold = clones.filter(isCold)
-  const named = isFamily ? from.settings.members : from.refs
-  const skipped = named.filter(({ region }) => region && skip.regions.includes(region))
+  const refs = isFamily ? selection.settings.members : selection.refs
+  const skipped = refs.filter(({ region }) => region && skip.regions.includes(region))
   const omitted = [...cold, ...skipped].map(({ clusterId }) => clusterId)
   return { clusters: [source, ...others], cold, omitted, listed, failures }
 }
 
-async function listFamily(family: FamilyContext, skip: Skip): Promise<Found> {
+async function listFamilyClusters(family: FamilyContext, skip: Skip): Promise<FoundClusters> {
   const { members } = family.settings
   const regions = includedRegions(family.settings, skip)
   const listed = (await settleAll(regions.map((region) => listRegion(family, region)))).flat()
@@ -116,32 +121,34 @@ async function listRegion(family: FamilyContext, region: RegionName): Promise<re
   )
 }
 
-async function findNamed(named: ClusterSelector, skip: Skip): Promise<Found> {
-  const refs = named.refs.filter(({ region }) => !region || !skip.regions.includes(region))
-  if (refs.length === 0 && named.refs.length > 0) return { clones: [], listed: [] }
-  const isExact = named.refs.length > 1
-  const regions = isExact && refs.every(({ region }) => region !== undefined) ? [] : named.regions
-  const discovery = await searchProfiles(named.aws, {
-    profiles: named.profiles,
+/** Searches AWS for the clusters that the flags select, and warns if it may have missed clones. */
+async function findBySelector(selector: ClusterSelector, skip: Skip): Promise<FoundClusters> {
+  const refs = selector.refs.filter(({ region }) => !region || !skip.regions.includes(region))
+  if (refs.length === 0 && selector.refs.length > 0) return { clones: [], listed: [] }
+  const isExact = selector.refs.length > 1
+  const regions =
+    isExact && refs.every(({ region }) => region !== undefined) ? [] : selector.regions
+  const discovery = await searchProfiles(selector.aws, {
+    profiles: selector.profiles,
     refs,
     regions,
     without: skip.regions,
   })
-  const found = [...new Set(refs.map((ref) => requireCluster(discovery, ref)))]
-  if (isExact) return { clones: found, listed: discovery.clusters }
+  const namedClusters = [...new Set(refs.map((ref) => requireCluster(discovery, ref)))]
+  if (isExact) return { clones: namedClusters, listed: discovery.clusters }
 
   for (const failure of formatRegionFailures(discovery.failures)) {
-    named.io.report({
+    selector.io.report({
       type: 'warning',
       message: failure.withPrefix('The search may have missed some clones: '),
     })
   }
-  const source = found[0] ?? requireOnlySource(discovery, named.known)
+  const source = namedClusters[0] ?? requireOnlySource(discovery, selector.known)
   const group = discovery.groups.find(({ clusters }) => clusters.includes(source))
   const clones = [...new Set([source, ...(group?.clusters ?? [])])]
   for (const { clusterId, message } of discovery.unseenOrigins) {
     if (clones.some((clone) => clone.clusterId === clusterId)) {
-      named.io.report({ type: 'warning', message })
+      selector.io.report({ type: 'warning', message })
     }
   }
   return { clones, listed: discovery.clusters, failures: discovery.failures }
@@ -157,14 +164,14 @@ function requireOnlySource(
   { groups, searched }: Discovery,
   known: readonly ClusterSettings[] = [],
 ): Cluster {
-  const running = groups.filter(({ clusters }) => clusters.some(hasHsms))
-  const others = running.filter(
+  const runningGroups = groups.filter(({ clusters }) => clusters.some(hasHsms))
+  const newGroups = runningGroups.filter(
     ({ clusters }) =>
-      !clusters.some((one) => known.some(({ clusterId }) => clusterId === one.clusterId)),
+      !clusters.some((cluster) => known.some(({ clusterId }) => clusterId === cluster.clusterId)),
   )
-  const offered = others.length > 0 ? others : running
-  const cloned = offered.filter(({ clusters }) => clusters.length > 1)
-  const sources = (cloned.length > 0 ? cloned : offered).flatMap(
+  const candidates = newGroups.length > 0 ? newGroups : runningGroups
+  const candidatesWithClones = candidates.filter(({ clusters }) => clusters.length > 1)
+  const sources = (candidatesWithClones.length > 0 ? candidatesWithClones : candidates).flatMap(
     ({ clusters }) => clusters.find(hasHsms) ?? [],
   )
   const [source] = sources

@@ -16,7 +16,7 @@ import { closestMatches, formatList } from '../core/text/format.js'
 import { type CloneGroup, findSourceBackup, groupClones } from './lineage.js'
 
 /** Where to look for clusters. */
-interface Search {
+interface SearchOptions {
   /**
    * The identities to search with. Each identity signs in at the Region of its first scope. The
    * Regions of all these scopes are searched even if `regions` doesn't name them.
@@ -51,14 +51,17 @@ interface UnseenOrigin {
 
 /** The result of a search. It doesn't depend on the order in which the Regions answered. */
 export interface Discovery {
-  /** Sorted by Region, then by ID. */
+  /** All clusters that were found, sorted by Region and then by ID. */
   readonly clusters: readonly Cluster[]
   /** The groups of clones, largest first. Each cluster is in exactly one group. */
   readonly groups: readonly CloneGroup[]
   readonly unseenOrigins: readonly UnseenOrigin[]
   /** The Regions whose clusters could be listed. */
   readonly searched: readonly RegionName[]
-  /** A Region that isn't enabled or has no CloudHSM appears here only if the `Search` named it. */
+  /**
+   * The Regions in which a listing has failed. A Region that isn't enabled or has no CloudHSM
+   * appears here only if the `SearchOptions` named it.
+   */
   readonly failures: readonly RegionFailure[]
 }
 
@@ -74,7 +77,7 @@ interface RegionListing {
  * The time limit for listing one Region's clusters. It's short, because a host in a private subnet
  * can reach only a few Regions, and all the others time out.
  */
-const SEARCH_MS = 8_000
+const LIST_TIMEOUT_MS = 8_000
 
 /**
  * The scopes that didn't answer earlier in this run, by `scopeKey`, with their errors. `check`
@@ -87,23 +90,23 @@ const unreachableScopes = new WeakMap<Aws, Map<string, LockstepError>>()
  * isn't thrown, but returned in `failures`.
  * @throws {LockstepError} `INTERRUPTED`
  */
-export async function discoverClusters(aws: Aws, search: Search): Promise<Discovery> {
+export async function discoverClusters(aws: Aws, search: SearchOptions): Promise<Discovery> {
   const from = search.from.filter(({ region }) => !search.without?.includes(region))
   const identities = groupBy(from, ({ profile, roleArn }) => `${profile} ${roleArn}`)
-  const searches = [...identities.values()].map((scopes) => searchAs(aws, scopes, search))
-  const answers = (await Promise.all(searches)).flat()
-  const failures = answers.flatMap(({ region, error }) => (error ? [{ region, error }] : []))
+  const searches = [...identities.values()].map((scopes) => searchAsIdentity(aws, scopes, search))
+  const listings = (await Promise.all(searches)).flat()
+  const failures = listings.flatMap(({ region, error }) => (error ? [{ region, error }] : []))
   for (const { error } of failures) if (error.code === 'INTERRUPTED') throw error
 
   // Two profiles of one account list the same clusters. Keep those of the profile named first.
-  const listed = answers.flatMap(({ clusters = [] }) => clusters)
+  const listed = listings.flatMap(({ clusters = [] }) => clusters)
   const clusters = distinctBy(listed, formatCluster).sort((a, b) =>
     formatCluster(a) < formatCluster(b) ? -1 : 1,
   )
-  const backups = answers.flatMap(({ backups = [] }) => backups)
+  const backups = listings.flatMap(({ backups = [] }) => backups)
   const groups = groupClones(clusters, backups)
-  const answered = answers.filter((answer) => answer.clusters !== undefined)
-  const searched = [...new Set(answered.map(({ region }) => region))].sort()
+  const successfulListings = listings.filter((listing) => listing.clusters !== undefined)
+  const searched = [...new Set(successfulListings.map(({ region }) => region))].sort()
   const covered = [...searched, ...(search.without ?? [])]
   const unseenOrigins = groups.flatMap((group) => findUnseenOrigins(group, backups, covered))
   return { clusters, groups, unseenOrigins, searched, failures }
@@ -115,7 +118,7 @@ export async function discoverClusters(aws: Aws, search: Search): Promise<Discov
  */
 export async function searchProfiles(
   aws: Aws,
-  options: Omit<Search, 'from'> & {
+  options: Omit<SearchOptions, 'from'> & {
     readonly profiles?: readonly (string | undefined)[] | undefined
     readonly refs?: readonly ClusterRef[] | undefined
   },
@@ -178,8 +181,8 @@ export function requireCluster(
 export function formatRegionFailures(failures: readonly RegionFailure[]): Message[] {
   const causes = groupBy(failures, ({ region, error }) => {
     // AWS's words for one cause differ only in the Region that they name.
-    const words = (error.cause as Error | undefined)?.message?.replaceAll(region, '')
-    return `${error.code} ${words ?? error.message}`
+    const awsMessage = (error.cause as Error | undefined)?.message?.replaceAll(region, '')
+    return `${error.code} ${awsMessage ?? error.message}`
   })
   return [...causes.values()].map(([{ error }, ...others]) => {
     if (others.length === 0) return error.text
@@ -189,32 +192,40 @@ export function formatRegionFailures(failures: readonly RegionFailure[]): Messag
   })
 }
 
-async function searchAs(
+/** Lists the clusters of every Region to search, with the one identity that these scopes share. */
+async function searchAsIdentity(
   aws: Aws,
   scopes: readonly [AwsScope, ...AwsScope[]],
-  search: Search,
+  search: SearchOptions,
 ): Promise<RegionListing[]> {
   const [home] = scopes
-  const named = [...scopes.map(({ region }) => region), ...(search.regions ?? [])]
-  const enabled = search.regions ?? (await catchExpected(aws.listEnabledRegions(home)))
-  if (enabled instanceof LockstepError) return [{ region: home.region, error: enabled }]
+  const namedRegions = [...scopes.map(({ region }) => region), ...(search.regions ?? [])]
+  const enabledRegions = search.regions ?? (await catchExpected(aws.listEnabledRegions(home)))
+  if (enabledRegions instanceof LockstepError)
+    return [{ region: home.region, error: enabledRegions }]
 
-  const regions = [...new Set([...named, ...enabled])].filter(
+  const regions = [...new Set([...namedRegions, ...enabledRegions])].filter(
     (region) => !search.without?.includes(region),
   )
-  // No failover depends on the STS of a Region that is merely searched, and there may be no route to it.
-  const others = { ...home, stsRegion: home.region }
-  const answers = await Promise.all(regions.map((region) => listRegion(aws, { ...others, region })))
-  return answers.filter((answer) => named.includes(answer.region) || !isUnavailable(answer))
+  // Assume the role in the home Region, since there may be no route to the STS of a Region that is
+  // merely searched. No failover depends on these calls.
+  const identity = { ...home, stsRegion: home.region }
+  const listings = await Promise.all(
+    regions.map((region) => listRegion(aws, { ...identity, region })),
+  )
+  return listings.filter(
+    (listing) => namedRegions.includes(listing.region) || !isUnavailable(listing),
+  )
 }
 
+/** Lists a Region's clusters, and its backups if any cluster was created from one. */
 async function listRegion(aws: Aws, scope: AwsScope): Promise<RegionListing> {
   const { region } = scope
   const unreachable = unreachableScopes.get(aws) ?? new Map<string, LockstepError>()
   unreachableScopes.set(aws, unreachable)
   const key = scopeKey(scope)
   const clusters =
-    unreachable.get(key) ?? (await catchExpected(describeClusters(aws, scope, SEARCH_MS)))
+    unreachable.get(key) ?? (await catchExpected(describeClusters(aws, scope, LIST_TIMEOUT_MS)))
   if (hasCode(clusters, 'AWS_UNREACHABLE')) unreachable.set(key, clusters as LockstepError)
   if (clusters instanceof LockstepError) return { region, error: clusters }
   if (clusters.every(({ sourceBackupId }) => sourceBackupId === null)) return { region, clusters }

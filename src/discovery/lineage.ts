@@ -2,12 +2,15 @@ import type { Backup } from '../aws/cloudhsm.js'
 import { groupBy } from '../core/collections.js'
 import type { Cluster } from '../core/model/cluster.js'
 
-/** This many digits tell an account's certificates apart. `requireClones` compares all of them. */
+/**
+ * How many digits of a certificate's fingerprint are used to group clusters. That is enough to tell
+ * an account's certificates apart. `requireClones` compares the whole fingerprint.
+ */
 const FINGERPRINT_DIGITS = 12
 
 /** Clusters that are clones of each other, or one cluster without clones. */
 export interface CloneGroup {
-  /** The original cluster, which wasn't created from a backup, comes first. */
+  /** The clones. The original cluster, which wasn't created from a backup, comes first. */
   readonly clusters: readonly Cluster[]
   /**
    * The reasons why they are clones, for example `same cluster certificate (SHA-256 0123456789ab)`.
@@ -16,9 +19,9 @@ export interface CloneGroup {
 }
 
 /**
- * Groups clusters into clones, which are those with the same cluster certificate. A cluster that shows
- * no certificate goes with the cluster from whose backup it was created. If that backup can't be
- * traced either, we don't recognize the cluster as a clone.
+ * Groups clusters into clones, which are those with the same cluster certificate. A cluster that
+ * shows no certificate goes with the cluster from whose backup it was created. If that backup can't
+ * be traced either, we don't recognize the cluster as a clone.
  * Sources: AWS CloudHSM User Guide on cloned clusters; KMS API,
  * `CloudHsmClusterNotRelatedException`.
  */
@@ -45,7 +48,10 @@ function originalFirst(a: Cluster, b: Cluster): number {
   return Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
 }
 
-/** Names what a cluster has in common with its clones: a certificate, or else its oldest known ancestor. */
+/**
+ * Describes what a cluster has in common with its clones: a certificate, or else its oldest known
+ * ancestor.
+ */
 function describeLineage(
   cluster: Cluster,
   clusters: readonly Cluster[],
@@ -55,9 +61,9 @@ function describeLineage(
   if (fingerprint !== null)
     return `cluster certificate (SHA-256 ${fingerprint.slice(0, FINGERPRINT_DIGITS)})`
   // Leaving this cluster out ends the search even if the backups lead in a circle.
-  const others = clusters.filter((other) => other !== cluster)
+  const otherClusters = clusters.filter((candidate) => candidate !== cluster)
   const parentId = findSourceBackup(cluster, backups)?.clusterId
-  const parent = others.find((other) => other.clusterId === parentId)
-  if (parent !== undefined) return describeLineage(parent, others, backups)
+  const parent = otherClusters.find((candidate) => candidate.clusterId === parentId)
+  if (parent !== undefined) return describeLineage(parent, otherClusters, backups)
   return `origin (${parentId ?? sourceBackupId ?? clusterId})`
 }

@@ -19,20 +19,24 @@ import type { ClusterSettings } from '../settings/settings.js'
  */
 export type AdminCluster = Omit<ClusterSettings, 'role'>
 
-/** An admin with a password. A typed one may be tried even if an earlier run saw it refused. */
+/**
+ * An admin with a password. If a person has typed the password at a prompt, it may be tried even if
+ * an earlier run saw it refused.
+ */
 export interface AdminCredential extends Credential {
   readonly isTyped: boolean
 }
 
-/** An admin's login that a target has refused, with the utility's own `words`. */
+/** An admin's login that a target has refused. `words` is the utility's own message. */
 export interface AdminRefusal extends AdminCredential {
   readonly target: Target
   readonly words: string
 }
 
 /**
- * What the families of one command remember together about admins. Sharing it means that the
- * command asks for each password only once, and that only one family tries a wrong password.
+ * The admins' passwords and login results, which the families of one command share. That way, the
+ * command asks for each password only once, and only one family tries a wrong password. Use it
+ * through `AdminPasswords`.
  */
 export class AdminLoginCache {
   /** The passwords read so far, by admin, source and clusters. */
@@ -42,11 +46,11 @@ export class AdminLoginCache {
 }
 
 /**
- * Reads the admins' passwords of one run. Clusters that share an admin and a source share one read
- * or prompt.
+ * Reads the admins' passwords of one run, and remembers which were accepted or refused. Clusters
+ * that share an admin and a source share one read or prompt.
  */
 export class AdminPasswords {
-  readonly #keys = new Set<string>()
+  readonly #cacheKeys = new Set<string>()
 
   /**
    * @param name what a prompt calls all of the clusters together, such as the family's name
@@ -105,15 +109,15 @@ export class AdminPasswords {
     const source = this.#sourceOf(cluster)
     // Sources are compared by identity, so a cluster that sets its own `admin-password: prompt`
     // gets a separate prompt.
-    const sharing = this.clusters
-      .filter((other) => this.#sourceOf(other) === source)
-      .filter((other) => other.admin.name === cluster.admin.name)
-      .filter((other) => source.kind !== 'secretsmanager' || scopeKey(other) === scopeKey(cluster))
+    const clusterIds = this.clusters
+      .filter((peer) => this.#sourceOf(peer) === source)
+      .filter((peer) => peer.admin.name === cluster.admin.name)
+      .filter((peer) => source.kind !== 'secretsmanager' || scopeKey(peer) === scopeKey(cluster))
       .map(({ clusterId }) => clusterId)
-    const scope = sharing.length === this.clusters.length ? this.name : shortenList(sharing)
+    const scope = clusterIds.length === this.clusters.length ? this.name : shortenList(clusterIds)
     const label = `the password of ${cluster.admin.name} (${scope})`
-    const key = JSON.stringify([cluster.admin.name, source, sharing])
-    this.#keys.add(key)
+    const key = JSON.stringify([cluster.admin.name, source, clusterIds])
+    this.#cacheKeys.add(key)
     // `init` knows nothing of a secret that only `--admin-password` names.
     const init = source === cluster.adminPassword ? this.readers.init : undefined
     return getOrCreate(this.cache.reads, key, () =>
@@ -123,9 +127,10 @@ export class AdminPasswords {
 
   /** Forgets the passwords that were read, so that a person can type one again after a typo. */
   forget(): void {
-    for (const key of this.#keys) this.cache.reads.delete(key)
+    for (const key of this.#cacheKeys) this.cache.reads.delete(key)
   }
 
+  /** Returns the source from `--admin-password` for this cluster or for all, or else its own. */
   #sourceOf(cluster: AdminCluster): PasswordSource {
     const flag =
       this.flags.findLast(({ clusterId }) => clusterId === cluster.clusterId) ??

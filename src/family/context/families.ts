@@ -23,13 +23,13 @@ export interface FamilyOutcome<Result> {
 }
 
 /** A family with its part of `--skip`. */
-interface Chosen {
+interface FamilySelection {
   readonly family: FamilyContext
   readonly skip: Skip
 }
 
-const READS_AT_ONCE = 8
-const CHANGES_AT_ONCE = 4
+const READ_CONCURRENCY = 8
+const CHANGE_CONCURRENCY = 4
 
 /**
  * The families that one command works on. An error in one family never stops the others. After a
@@ -49,44 +49,47 @@ export class Families {
   ): Promise<Families> {
     const shared = { adminLoginCache: new AdminLoginCache() }
     const opened: FamilyContext[] = []
-    const invalid: FamilyOutcome<never>[] = []
+    const invalidFamilies: FamilyOutcome<never>[] = []
     for (const family of names) {
       const result = await catchExpected(open(family, shared))
-      if (result instanceof LockstepError) invalid.push({ family, result })
+      if (result instanceof LockstepError) invalidFamilies.push({ family, result })
       else opened.push(result)
     }
-    if (opened.length === 0) throw invalid[0]?.result
+    if (opened.length === 0) throw invalidFamilies[0]?.result
 
-    const chosen = await settleAll(opened.map((family) => ownPartOf(skip, family)))
+    const selections = await settleAll(opened.map((family) => narrowSkip(skip, family)))
     requireKnownRegions(
       skip.regions,
       opened.map(({ settings }) => settings),
     )
     requireKnownHsms(
       skip,
-      chosen.flatMap((one) => one.skip.hsms),
+      selections.flatMap((selection) => selection.skip.hsms),
     )
-    return new Families(names, chosen, invalid)
+    return new Families(names, selections, invalidFamilies)
   }
 
   private constructor(
     readonly names: readonly string[],
-    private readonly chosen: readonly Chosen[],
+    private readonly selections: readonly FamilySelection[],
     /** The families whose settings have a mistake. */
-    private readonly invalid: readonly FamilyOutcome<never>[],
+    private readonly invalidFamilies: readonly FamilyOutcome<never>[],
   ) {}
 
   /** The families whose settings are valid. */
   get opened(): FamilyContext[] {
-    return this.chosen.map(({ family }) => family)
+    return this.selections.map(({ family }) => family)
   }
 
-  /** @throws {LockstepError} `USAGE` if one of these Regions is in no family, or is skipped */
+  /**
+   * Checks that the command works on each of these Regions.
+   * @throws {LockstepError} `USAGE` if one of these Regions is in no family, or is skipped
+   */
   requireIncluded(regions: readonly RegionName[]): void {
     const settings = this.opened.map((family) => family.settings)
     requireKnownRegions(regions, settings)
-    const skipped = regions.find((one) =>
-      this.chosen.some(({ skip }) => skip.regions.includes(one)),
+    const skipped = regions.find((region) =>
+      this.selections.some(({ skip }) => skip.regions.includes(region)),
     )
     if (skipped)
       throw new LockstepError('USAGE', `this command needs ${skipped}, so you can't skip it`)
@@ -98,8 +101,8 @@ export class Families {
    */
   readEach<Result>(work: Work<Result>): Promise<FamilyOutcome<Result>[]> {
     return this.#run(
-      this.chosen.map((one) => [one]),
-      READS_AT_ONCE,
+      this.selections.map((selection) => [selection]),
+      READ_CONCURRENCY,
       work,
     )
   }
@@ -109,46 +112,53 @@ export class Families {
    * because they usually share its admin.
    */
   changeEach<Result>(work: Work<Result>): Promise<FamilyOutcome<Result>[]> {
-    return this.#run(groupByClusters(this.chosen), CHANGES_AT_ONCE, work)
+    return this.#run(groupByClusters(this.selections), CHANGE_CONCURRENCY, work)
   }
 
   /** Runs the work for a command that has only one family. An error is thrown, not returned. */
   single<Result>(work: Work<Result>): Promise<Result> {
-    return start(this.chosen[0] as Chosen, work)
+    return startWork(this.selections[0] as FamilySelection, work)
   }
 
-  /** Runs up to `atOnce` groups in parallel, and the families within each group one by one. */
+  /** Runs up to `concurrency` groups in parallel, and the families within each group one by one. */
   async #run<Result>(
-    groups: readonly Chosen[][],
-    atOnce: number,
+    groups: readonly FamilySelection[][],
+    concurrency: number,
     work: Work<Result>,
   ): Promise<FamilyOutcome<Result>[]> {
-    const ends: FamilyOutcome<Result>[] = [...this.invalid]
-    async function runGroup(group: readonly Chosen[]): Promise<void> {
-      for (const one of group) {
-        const result = await catchExpected(start(one, work))
-        ends.push({ family: one.family.settings.name, result })
+    const outcomes: FamilyOutcome<Result>[] = [...this.invalidFamilies]
+    async function runGroup(group: readonly FamilySelection[]): Promise<void> {
+      for (const selection of group) {
+        const result = await catchExpected(startWork(selection, work))
+        outcomes.push({ family: selection.family.settings.name, result })
       }
     }
-    const limit = pLimit(atOnce)
+    const limit = pLimit(concurrency)
     await settleAll(groups.map((group) => limit(runGroup, group)))
-    return ends.sort((a, b) => this.names.indexOf(a.family) - this.names.indexOf(b.family))
+    return outcomes.sort((a, b) => this.names.indexOf(a.family) - this.names.indexOf(b.family))
   }
 }
 
-async function start<Result>({ family, skip }: Chosen, work: Work<Result>): Promise<Result> {
+/** Runs the work for one family, unless a signal has arrived. */
+async function startWork<Result>(
+  { family, skip }: FamilySelection,
+  work: Work<Result>,
+): Promise<Result> {
   throwIfInterrupted(family.io.signal)
   return work(family, skip)
 }
 
 /** Groups the families that share a cluster, directly or through other families. */
-function groupByClusters(all: readonly Chosen[]): Chosen[][] {
-  let groups: Chosen[][] = []
-  for (const one of all) {
-    const joined = groups.filter((group) =>
-      group.some((other) => haveCommonCluster(one.family.settings, other.family.settings)),
+function groupByClusters(selections: readonly FamilySelection[]): FamilySelection[][] {
+  let groups: FamilySelection[][] = []
+  for (const selection of selections) {
+    const overlappingGroups = groups.filter((group) =>
+      group.some((member) => haveCommonCluster(selection.family.settings, member.family.settings)),
     )
-    groups = [...groups.filter((group) => !joined.includes(group)), [...joined.flat(), one]]
+    groups = [
+      ...groups.filter((group) => !overlappingGroups.includes(group)),
+      [...overlappingGroups.flat(), selection],
+    ]
   }
   return groups
 }
@@ -157,19 +167,19 @@ function groupByClusters(all: readonly Chosen[]): Chosen[][] {
  * Narrows `skip` to a family's own Regions and HSMs. If a Region's clusters can't be listed, all
  * skipped HSMs are kept, because any of them could be in that Region.
  */
-async function ownPartOf(skip: Skip, family: FamilyContext): Promise<Chosen> {
+async function narrowSkip(skip: Skip, family: FamilyContext): Promise<FamilySelection> {
   const { regions } = family.settings
   const hsmIds: HsmId[] = []
   if (skip.hsms.length > 0) {
-    const asked = regions.filter((region) => !skip.regions.includes(region))
-    for (const listed of await Promise.all(
-      asked.map((one) => catchExpected(family.listClusters(one))),
+    const includedRegions = regions.filter((region) => !skip.regions.includes(region))
+    for (const clusters of await Promise.all(
+      includedRegions.map((region) => catchExpected(family.listClusters(region))),
     ))
-      hsmIds.push(...(listed instanceof LockstepError ? skip.hsms : hsmIdsOf(listed)))
+      hsmIds.push(...(clusters instanceof LockstepError ? skip.hsms : hsmIdsOf(clusters)))
   }
-  const own = new Skip(
+  const familySkip = new Skip(
     skip.regions.filter((region) => regions.includes(region)),
     skip.hsms.filter((hsmId) => hsmIds.includes(hsmId)),
   )
-  return { family, skip: own }
+  return { family, skip: familySkip }
 }

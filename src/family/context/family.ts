@@ -43,34 +43,37 @@ import { FamilyHooks } from './hooks.js'
 import { FamilyStates } from './states.js'
 
 /** A family's connections to the outside world, which tests replace. */
-interface Services {
+interface FamilyServices {
   readonly aws: Aws
   readonly clock: Clock
   readonly openClient: typeof openClient
   readonly runShell: typeof runShell
 }
 
-/** The flags with which the commands of an incident stay in one record. */
+/** The flags that the commands of one incident must share to end up in the same record. */
 interface IncidentFlags {
   readonly reason?: string | undefined
   readonly out?: string | undefined
   readonly all?: boolean | undefined
 }
 
-/** The commands that add to a record. In a step, they repeat a recorded run's `IncidentFlags`. */
-const RECORDED: readonly CommandName[] = ['dr failover', 'dr failback']
+/**
+ * The commands that add to an incident's record. If a step suggests one of them, it repeats this
+ * run's `IncidentFlags`.
+ */
+const RECORDING_COMMANDS: readonly CommandName[] = ['dr failover', 'dr failback']
 
 /** Options that apply to one run only, and so aren't in lockstep.yaml. */
 export interface OpenFamilyOptions extends Partial<GlobalFlags> {
-  /** Whether the command works on several families, and on all of the file. */
+  /** Whether lockstep.yaml has several families, and the command works on all of them. */
   readonly isWholeFile?: boolean
-  /** What a command that keeps a record was given, and the next steps repeat. */
+  /** The flags of a command that keeps an incident's record. Suggested commands repeat them. */
   readonly recorded?: IncidentFlags | undefined
   readonly adminPasswords?: readonly AdminPasswordFlag[] | undefined
   readonly transcript?: Transcript | undefined
-  /** Shared by all families of one command. */
+  /** The admins' passwords and logins, which all families of one command share. */
   readonly adminLoginCache?: AdminLoginCache
-  readonly services?: Partial<Services> | undefined
+  readonly services?: Partial<FamilyServices> | undefined
 }
 
 /**
@@ -140,8 +143,8 @@ export class FamilyContext {
   }
 
   /**
-   * Runs work that a signal must not cut short. The signal takes effect afterward. The command's
-   * other families see it at once, except in their calls of AWS.
+   * Runs work that a signal must not cut short. For this family, the signal takes effect afterward.
+   * The command's other families see it at once, except in their calls to AWS.
    */
   uninterrupted<T>(work: () => Promise<T>): Promise<T> {
     return this.io.interruptGuard.during(() => this.aws.uninterrupted(work))
@@ -157,15 +160,15 @@ export class FamilyContext {
       .filter(({ members }) =>
         members.some((member) => member.clusterId === clusterId && sameUser(member.admin, admin)),
       )
-      .map((settings) => this.#openBeside(withSignIn(settings, this.options)))
+      .map((settings) => this.#openRelated(withSignIn(settings, this.options)))
   }
 
-  /** Short for `scopeOf` with this family's settings. */
+  /** Returns the AWS identity for a Region's state and secrets. */
   scopeOf(region: RegionName): AwsScope {
     return scopeOf(this.settings, region)
   }
 
-  /** Returns one of the family's secrets. If it's missing, its error names `init`. */
+  /** Returns one of the family's secrets, unread. If it's missing, the error suggests `init`. */
   secretNamed(name: string, scope: AwsScope): AwsSecret {
     return new AwsSecret(this.aws, scope, name, this.command('init'))
   }
@@ -182,8 +185,8 @@ export class FamilyContext {
       this.listings.set(key, await describeClusters(this.aws, scope))
     }
     return members.map((member) => {
-      const listed = this.listings.get(scopeKey(member))
-      const cluster = listed?.find(({ clusterId }) => clusterId === member.clusterId)
+      const clusters = this.listings.get(scopeKey(member))
+      const cluster = clusters?.find(({ clusterId }) => clusterId === member.clusterId)
       if (cluster !== undefined) return cluster
       throw new LockstepError('CLUSTER_NOT_FOUND', `AWS doesn't list ${formatCluster(member)}`, {
         instruction: 'Check the AWS account, and the cluster in lockstep.yaml:',
@@ -228,8 +231,8 @@ export class FamilyContext {
    * Reads a password, and checks that an HSM could have it. A secret that is given by name is
    * looked up in `region`.
    */
-  readPassword(source: PasswordSource, which: PasswordSpec, region: RegionName): Promise<Secret> {
-    return readPassword(source, { ...which, ...this.#readers, scope: this.scopeOf(region) })
+  readPassword(source: PasswordSource, spec: PasswordSpec, region: RegionName): Promise<Secret> {
+    return readPassword(source, { ...spec, ...this.#readers, scope: this.scopeOf(region) })
   }
 
   /** Runs a command of lockstep.yaml in that file's folder, without `CLOUDHSM_PIN`. */
@@ -246,14 +249,14 @@ export class FamilyContext {
   }
 
   /**
-   * Builds a command for this family, such as `lockstep check payments --retry`. It repeats this run's
-   * record if the command can keep it.
+   * Builds a command for this family, such as `lockstep check payments --retry`. A failover or
+   * failback gets this run's `--reason` and `--out`, so that it adds to the same record.
    */
   command<Name extends FamilyCommandName>(
     name: Name,
     flags?: FlagsOf<Name>,
   ): LockstepCommand<Name> {
-    const { reason, out } = (RECORDED.includes(name) && this.options.recorded) || {}
+    const { reason, out } = (RECORDING_COMMANDS.includes(name) && this.options.recorded) || {}
     const allFlags = { all: this.suggestsAll(name), ...flags, reason, out }
     return new LockstepCommand(
       name,
@@ -262,14 +265,17 @@ export class FamilyContext {
     )
   }
 
-  /** Tells whether `command` gives the command of this name `--all` in place of the family's name. */
+  /**
+   * Tells whether `command` gives the command of this name `--all` in place of the family's name.
+   */
   suggestsAll(name: FamilyCommandName): boolean {
     const { recorded, isWholeFile = false } = this.options
     // A Region is lost for every family, so the commands of an outage are usually for all of them.
-    if (RECORDED.includes(name)) return recorded?.all || isWholeFile
+    if (RECORDING_COMMANDS.includes(name)) return recorded?.all || isWholeFile
     return name === 'rotate resume' && recorded?.all === true
   }
 
+  /** The services that reading a password needs. */
   get #readers(): Pick<ReadPasswordOptions, 'io' | 'aws' | 'runShell'> {
     return { io: this.io, aws: this.aws, runShell: this.options.services?.runShell }
   }
@@ -277,11 +283,11 @@ export class FamilyContext {
   #openAdmins(): FamilyContext | null {
     if (this.settings.stateName === 'admin-state') return this
     const settings = settingsOfAdmins(this.settings)
-    return settings && this.#openBeside(settings)
+    return settings && this.#openRelated(settings)
   }
 
   /** Opens other settings with this family's options, AWS sign-in and lists of clusters. */
-  #openBeside(settings: FamilySettings): FamilyContext {
+  #openRelated(settings: FamilySettings): FamilyContext {
     const services = { ...this.options.services, aws: this.aws }
     return new FamilyContext(settings, this.io, { ...this.options, services }, this.listings)
   }

@@ -20,41 +20,42 @@ export interface UserPasswordSource {
   readonly user: HsmUserRef
   readonly source: PasswordSource
   /**
-   * Set if lockstep prompts although no flag asked it to. The person may then leave the answer
-   * empty.
+   * Whether the answer may be left empty, because lockstep prompts although no flag asked it to.
    */
   readonly mayBeEmpty?: boolean
 }
 
 /**
- * A credential whose password comes from a flag or a prompt. A typed password may be tried even if an
- * earlier run saw it refused.
+ * A credential whose password comes from a flag or a prompt. A typed password may be tried even if
+ * an earlier run saw it refused.
  */
 export interface GivenCredential extends Credential {
   readonly isTyped: boolean
 }
 
 /** Returns the credentials whose passwords a person typed at a prompt. */
-export function typedCredentials(given: readonly GivenCredential[]): GivenCredential[] {
-  return given.filter(({ isTyped }) => isTyped)
+export function typedCredentials(credentials: readonly GivenCredential[]): GivenCredential[] {
+  return credentials.filter(({ isTyped }) => isTyped)
 }
 
 /**
  * Matches each `[USER=]SOURCE` with the user that it's meant for.
  * @param flag the flag's name, for errors
  * @param users the users that the flag may name
- * @param implied the users that a value without `USER=` may mean
+ * @param defaultUsers the users that a value without `USER=` may mean
  * @throws {LockstepError} `USAGE` if the user is unknown or ambiguous
  */
 export function matchUsers(
   flag: string,
-  given: readonly UserPasswordFlag[],
+  values: readonly UserPasswordFlag[],
   users: readonly HsmUserRef[],
-  implied: readonly HsmUserRef[] = users,
+  defaultUsers: readonly HsmUserRef[] = users,
 ): UserPasswordSource[] {
-  return given.flatMap(({ user: typed, source }) => {
+  return values.flatMap(({ user: typedName, source }) => {
     const matches =
-      typed === null ? implied : users.filter(({ name }) => sameName(name, userName(typed)))
+      typedName === null
+        ? defaultUsers
+        : users.filter(({ name }) => sameName(name, userName(typedName)))
     // Only a prompt can cover several users, because it asks for each password separately. Any
     // other source would give them all the same password.
     if (matches.length === 1 || (matches.length > 1 && source.kind === 'prompt'))

@@ -17,7 +17,7 @@ export interface HookScope {
   readonly isJob: boolean
 }
 
-/** Thrown for a hook that has run, and has failed or was ended. */
+/** The error for a hook that has run, and has failed or was terminated. */
 export class HookFailure extends LockstepError {
   constructor(
     headline: string,
@@ -43,8 +43,9 @@ export class FamilyHooks {
   constructor(private readonly family: HookDependencies) {}
 
   /**
-   * Runs a hook for one Region if the settings have it. The hook acts in that Region's account.
-   * If no person watches, it's ended after `hook-timeout`. A signal ends only `before-change`.
+   * Runs a hook for one Region if the settings have it. The hook acts in that Region's account. In
+   * a job or without a terminal, it's terminated after `hook-timeout`. A signal terminates only
+   * `before-change`.
    * @throws {LockstepError} a `HookFailure`, or one of the `AWS_` codes
    */
   async run(name: HookName, { region, users, generation, isJob }: HookScope): Promise<void> {
@@ -76,19 +77,19 @@ export class FamilyHooks {
     })
     if (error === null) return
     const hasTimedOut = timeout?.aborted ?? false
-    const what = hasTimedOut
+    const problem = hasTimedOut
       ? `exceeded its hook-timeout of ${formatDuration(hookTimeoutMs)}`
       : error
     throw new HookFailure(
-      `the hook ${name} ${what} in ${region}`,
+      `the hook ${name} ${problem} in ${region}`,
       this.family.clock.now() - startedAt,
       hasTimedOut,
     )
   }
 
   /**
-   * Lets Bash read the hooks without running them. Otherwise a typo in `after-change` would show
-   * only once applications are stopped.
+   * Checks that Bash can parse the hooks, without running them. Otherwise a typo in `after-change`
+   * would show only once applications are stopped.
    * @throws {LockstepError} `SETTINGS_INVALID`
    */
   async requireValidSyntax(): Promise<void> {
@@ -101,8 +102,8 @@ export class FamilyHooks {
       if (error === null) continue
       // Bash's further lines quote the hook, and its first line may quote a word of it. Either may
       // be a password that lockstep hasn't read yet.
-      const words = firstLine(output.toString()).replace(/`.{7,}/, '...')
-      const reason = words === '' ? error : new Quotation(words)
+      const bashMessage = firstLine(output.toString()).replace(/`.{7,}/, '...')
+      const reason = bashMessage === '' ? error : new Quotation(bashMessage)
       throw new LockstepError(
         'SETTINGS_INVALID',
         new Message(`Bash can't read the hook ${name}`, reason),

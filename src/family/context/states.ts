@@ -141,7 +141,11 @@ export class FamilyStates {
     )
   }
 
-  /** No flag overrides this, since a repair would put the other clusters' password on these. */
+  /**
+   * Remembers that a Region's state is foreign, and throws. After `allowForeign`, it warns once
+   * instead. No flag overrides the error, since a repair would set the other clusters' passwords on
+   * the family's clusters.
+   */
   async #refuseForeign(region: RegionName): Promise<void> {
     const { family } = this
     const { name, state, stateName } = family.settings
@@ -158,6 +162,7 @@ export class FamilyStates {
     if (isFirstTime) family.io.report({ type: 'warning', message })
   }
 
+  /** Returns the key that encrypts a Region's `file:` state. It isn't unlocked yet. */
   async #findFileKey(scope: AwsScope): Promise<FileKey> {
     const { state, stateKey } = this.family.settings
     // A rehearsal in the simulator may use the real lockstep.yaml. Its state goes into a subfolder,
@@ -166,39 +171,49 @@ export class FamilyStates {
     const path = join(state.value, subfolder, 'key.age')
     // All Regions share one key, so a person is asked only once. A key in Secrets Manager is the
     // exception: each Region reads its own secret, so that it doesn't depend on another Region.
-    const sharedBy = stateKey.kind === 'secretsmanager' ? scope.region : path
+    const cacheKey = stateKey.kind === 'secretsmanager' ? scope.region : path
     const read = (isNew: boolean) => this.#readStateKey(scope, isNew)
-    const askAgain = stateKey.kind === 'prompt' ? this.family.io : undefined
-    return getOrCreate(this.#fileKeys, sharedBy, () => new FileKey(path, read, askAgain))
+    const promptIo = stateKey.kind === 'prompt' ? this.family.io : undefined
+    return getOrCreate(this.#fileKeys, cacheKey, () => new FileKey(path, read, promptIo))
   }
 
+  /** Reads `state-key`, the passphrase or age identity that unlocks a `FileKey`. */
   #readStateKey(scope: AwsScope, isNew: boolean): Promise<Secret> {
-    const { name, stateKey, stateName: key } = this.family.settings
+    const { name, stateKey, stateName } = this.family.settings
     const label = isNew
-      ? `a new passphrase to encrypt the ${key} of ${name} (keep it safe)`
-      : `the passphrase for the ${key} of ${name}`
+      ? `a new passphrase to encrypt the ${stateName} of ${name} (keep it safe)`
+      : `the passphrase for the ${stateName} of ${name}`
     const rules = isNew ? { isNew, validate: requireNewStateKey } : {}
     return readSource(stateKey, { ...this.readers, ...rules, label, scope }).catch((error) => {
       if (!hasCode(error, 'USAGE')) throw error
       throw new LockstepError(
         'USAGE',
-        `can't ask for the ${key}'s passphrase without a terminal`,
+        `can't ask for the ${stateName}'s passphrase without a terminal`,
         'In lockstep.yaml, set state-key to env:NAME, file:PATH or command:CMD.',
       )
     })
   }
 }
 
-/** A Region that shows no certificate, as when it has only backups, goes by that of its clones. */
+/**
+ * Returns the fingerprint of the family's cluster certificate in a Region. If the Region shows
+ * none, as when it has only backups, returns that of a clone elsewhere, or else null.
+ */
 function certificateIn(family: StateDependencies, region: RegionName): string | null {
   const ids = family.settings.members.map(({ clusterId }) => clusterId)
   const clones = family
     .seenClusters()
-    .filter((one) => ids.includes(one.clusterId) && one.certificateFingerprint)
-  return (clones.find((one) => one.region === region) ?? clones[0])?.certificateFingerprint ?? null
+    .filter((cluster) => ids.includes(cluster.clusterId) && cluster.certificateFingerprint)
+  return (
+    (clones.find((cluster) => cluster.region === region) ?? clones[0])?.certificateFingerprint ??
+    null
+  )
 }
 
-/** Returns the remedy for a format that no release has, which any writer of the secret can put there. */
+/**
+ * Returns the remedy for a state whose format number no release has. Anybody who can write the
+ * secret can forge such a number. Returns null for a `file:` state.
+ */
 function remedyForForgery(family: StateDependencies, region: RegionName): string | Step | null {
   const { state, stateName } = family.settings
   if (state.kind !== 'secretsmanager') return null

@@ -19,9 +19,9 @@ export const CHECK_KEY_USERS_REMEDY = `If the HSM's message doesn't say why, che
 
 /** Adds one finding for each group of gaps that differ only in their key. */
 export function reportKeyGaps(findings: Findings, gaps: readonly KeyGap[]): void {
-  for (const alike of groupBy(gaps, gapGroupId).values()) {
-    const [gap] = alike
-    const keys = alike.flatMap((one) => ('key' in one ? one.key : []))
+  for (const group of groupBy(gaps, gapGroupId).values()) {
+    const [gap] = group
+    const keys = group.flatMap((member) => ('key' in member ? member.key : []))
     if (gap.kind === 'missing') reportMissing(findings, gap, keys)
     else if (gap.kind === 'unshared') reportUnshared(findings, gap, keys)
     else if (gap.kind === 'partial') reportPartial(findings, gap, keys)

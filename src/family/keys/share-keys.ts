@@ -1,4 +1,5 @@
-// Shares the keys of one alternating user with the other, for a switch of users and for `keys sync`.
+// Shares the keys of one alternating user with the other, for a switch of users and for
+// `keys sync`.
 
 import type { Io } from '../../core/io/io.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
@@ -6,8 +7,8 @@ import type { TokenKey } from '../../hsm/api/hsm-client.js'
 import type { ClusterLogin, LoginGuard } from '../logins/login-guard.js'
 import { findUnusableKeys, formatKey, isOwnedBy, isPublicKey } from './keys.js'
 
-/** Whom to share keys with, and by what means. */
-interface Sharing {
+/** The user to share keys with, and the services needed for that. */
+interface ShareOptions {
   readonly io: Io
   readonly guard: LoginGuard
   readonly user: HsmUserRef
@@ -15,47 +16,52 @@ interface Sharing {
   readonly only?: ReadonlySet<string>
   /** Lists the keys that `user` sees. */
   listRecipientKeys(): Promise<readonly TokenKey[]>
-  /** Awaited just before each command. If it throws, no further command is sent. */
+  /** Runs just before each command. If it throws, no further command is sent. */
   beforeSend(): Promise<void>
 }
 
-/** What a listing has shown after the sharing. */
+/** The result of sharing, according to a listing of the recipient's keys afterward. */
 export interface SharingResult {
   /** The owner's private and secret keys, including those that others share with it. */
   readonly needed: readonly TokenKey[]
-  /** Those that the other user still can't use. */
+  /** The `needed` keys that the recipient still can't use. */
   readonly unshared: readonly TokenKey[]
-  /** The utility's different messages for the commands that have failed. */
+  /** The utility's messages for the commands that have failed, without duplicates. */
   readonly refusals: readonly string[]
 }
 
 /**
- * Shares each key that a user owns on a cluster with another user, unless that one can use it already.
+ * Shares the keys that a user owns on a cluster with another user. Keys that the recipient can
+ * already use are left alone.
  * @throws {LockstepError} if a login is refused, or the session breaks
  */
-export async function shareOwnKeys(owner: ClusterLogin, sharing: Sharing): Promise<SharingResult> {
-  const { guard, user, only, listRecipientKeys } = sharing
+export async function shareOwnKeys(
+  owner: ClusterLogin,
+  options: ShareOptions,
+): Promise<SharingResult> {
+  const { guard, user, only, listRecipientKeys } = options
   const needed = (await guard.listKeys(owner.cluster, owner.credential)).filter(
     (key) => !isPublicKey(key),
   )
   const unshared = findUnusableKeys(needed, await listRecipientKeys(), user)
-  const owned = unshared.filter(
+  const keysToShare = unshared.filter(
     (key) => isOwnedBy(key, owner.credential.user) && (only?.has(key.identity) ?? true),
   )
-  if (owned.length === 0) return { needed, unshared, refusals: [] }
-  const refusals = await sendShares(owner, owned, sharing)
+  if (keysToShare.length === 0) return { needed, unshared, refusals: [] }
+  const refusals = await sendShares(owner, keysToShare, options)
   return { needed, unshared: findUnusableKeys(needed, await listRecipientKeys(), user), refusals }
 }
 
+/** Sends `key share` for each key, and returns the messages of the failures without duplicates. */
 function sendShares(
   owner: ClusterLogin,
-  owned: readonly TokenKey[],
-  { io, guard, user, beforeSend }: Sharing,
+  keysToShare: readonly TokenKey[],
+  { io, guard, user, beforeSend }: ShareOptions,
 ): Promise<string[]> {
   const { region, clusterId, targets } = owner.cluster
   return guard.withKeys([owner], async (keys) => {
     const refusals = new Set<string>()
-    for (const [index, key] of owned.entries()) {
+    for (const [index, key] of keysToShare.entries()) {
       const answer = await keys.share(targets[0], key, user, { beforeSend })
       if (answer.kind !== 'done') refusals.add(answer.text)
       io.report({
@@ -66,7 +72,7 @@ function sendShares(
         key: formatKey(key),
         succeeded: answer.kind === 'done',
         position: index + 1,
-        total: owned.length,
+        total: keysToShare.length,
       })
     }
     return [...refusals]

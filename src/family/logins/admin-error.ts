@@ -15,11 +15,11 @@ import type { StoredState } from '../state/stored-state.js'
 import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 import { describeFailedLogins, quoteFailures } from './login.js'
 
-const WRONG_PASSWORD = 'Check the password, since about five failed logins lock the admin.'
+const WRONG_PASSWORD_REMEDY = 'Check the password, since about five failed logins lock the admin.'
 
 /**
  * Returns the error for a cluster on which no admin could log in.
- * @param refusals those of this login, which are none if no password could be tried
+ * @param refusals the refusals during this login. Empty if no password could be tried
  */
 export async function refusedAdminError(
   scope: AdminScope,
@@ -31,9 +31,9 @@ export async function refusedAdminError(
   const { io, adminPasswords } = scope
   const refusal = refusals.find(({ isTyped }) => isTyped) ?? refusals[0]
   if (refusal === undefined) {
-    const earlier = adminPasswords.refusalsOn(cluster.clusterId, cluster.admin)
-    const typed = earlier.findLast(({ isTyped }) => isTyped)
-    if (typed) return typedAgainError(scope, typed)
+    const earlierRefusals = adminPasswords.refusalsOn(cluster.clusterId, cluster.admin)
+    const typedRefusal = earlierRefusals.findLast(({ isTyped }) => isTyped)
+    if (typedRefusal) return typedAgainError(scope, typedRefusal)
     return adminState ? noAdminError(scope, cluster, []) : storedPasswordError(scope, cluster)
   }
 
@@ -45,8 +45,10 @@ export async function refusedAdminError(
   if (!adminState && (await isLockedNow(session, refusal)))
     return lockedAdminError(refusal.target, refusal.user)
   if (refusal.isTyped && !acceptingTarget) {
-    const again = rerunStep(io, 'Type it again')
-    return new MistypedPasswordError('ADMIN_REFUSED', message, WRONG_PASSWORD).withRemedy(again)
+    const retypeStep = rerunStep(io, 'Type it again')
+    return new MistypedPasswordError('ADMIN_REFUSED', message, WRONG_PASSWORD_REMEDY).withRemedy(
+      retypeStep,
+    )
   }
   if (adminState) return noAdminError(scope, cluster, refusals)
   if (!acceptingTarget) return storedPasswordError(scope, cluster, message)
@@ -55,7 +57,7 @@ export async function refusedAdminError(
   return new LockstepError('ADMIN_REFUSED', message.withDetails(noTypo), step)
 }
 
-/** Returns the error for a refused `admin-password` that nobody has typed. */
+/** Returns the error for a refused `admin-password` that doesn't come from a prompt. */
 export function storedPasswordError(
   { io, adminPasswords }: AdminScope,
   cluster: AdminLoginCluster,
@@ -64,10 +66,10 @@ export function storedPasswordError(
   const source = adminPasswords.hasFlagFor(cluster.clusterId)
     ? `${cluster.clusterId}=prompt`
     : 'prompt'
-  const corrected = 'If you have corrected it, try once more'
+  const retryInstruction = 'If you have corrected it, try once more'
   // The `users` commands have no --retry, but a typed password that works clears the refusal too.
-  return new LockstepError('ADMIN_REFUSED', message, WRONG_PASSWORD)
-    .withRemedy(rerunStep(io, corrected, { retry: true }))
+  return new LockstepError('ADMIN_REFUSED', message, WRONG_PASSWORD_REMEDY)
+    .withRemedy(rerunStep(io, retryInstruction, { retry: true }))
     .withRemedy(rerunStep(io, 'Type the password instead', { 'admin-password': source }))
 }
 
@@ -81,15 +83,20 @@ function describeRefusal(refusal: AdminRefusal): Message {
 }
 
 /**
- * A locked admin's login fails like one with a wrong password, so only a listing tells them apart.
- * If an HSM allows more failed logins than we believe, the next run tries the admin again.
+ * Tells whether the target that has refused an admin lists that admin as locked. A locked admin's
+ * login fails like one with a wrong password, so only a listing tells them apart. If an HSM allows
+ * more failed logins than we believe, the next run tries the admin again.
  */
 async function isLockedNow(session: HsmSession, { target, user }: AdminRefusal): Promise<boolean> {
-  const listed = await catchExpected(readListings(session, [target]))
-  return !(listed instanceof LockstepError) && isLocked(findUser(listed[0]?.users ?? [], user))
+  const listings = await catchExpected(readListings(session, [target]))
+  return !(listings instanceof LockstepError) && isLocked(findUser(listings[0]?.users ?? [], user))
 }
 
-/** A person types the same password again if it's right, and the first target's is outdated. */
+/**
+ * Returns the error for a typed password that wasn't tried, because it was refused before or is the
+ * third. A person who types the same password again probably has the right one, so the step assumes
+ * that the refusing target is outdated.
+ */
 function typedAgainError(scope: AdminScope, refusal: AdminRefusal): LockstepError {
   const message = describeRefusal(refusal).withDetails(
     'lockstep tries no password twice, and at most two that you type.',
@@ -98,7 +105,10 @@ function typedAgainError(scope: AdminScope, refusal: AdminRefusal): LockstepErro
   return new LockstepError('ADMIN_REFUSED', message, step)
 }
 
-/** With `admin-state`, only `rotate admin` may set an admin, so this asks for another password. */
+/**
+ * Returns the error for a family with `admin-state` if none of its admins' passwords works. Only
+ * `rotate admin` may set those passwords, so the remedy is to type another one.
+ */
 function noAdminError(
   { io }: AdminScope,
   cluster: AdminLoginCluster,
@@ -125,7 +135,9 @@ async function outdatedAdminStep(
 ): Promise<Step | null> {
   if (!indicatesBadPassword(words)) return null
   // The cluster's remaining HSMs weren't tried, and may refuse too.
-  const listed = await catchExpected(readListings(session, targets.slice(targets.indexOf(target))))
-  const [first, ...others] = listed instanceof LockstepError ? [] : listed
+  const listings = await catchExpected(
+    readListings(session, targets.slice(targets.indexOf(target))),
+  )
+  const [first, ...others] = listings instanceof LockstepError ? [] : listings
   return first ? stepForOutdatedAdmin(scope, user, [first, ...others]) : null
 }

@@ -25,13 +25,14 @@ import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 import { adminCredentials, readAdminState } from './admin-state.js'
 import { logIn, refusalScopeOf } from './login.js'
 
-/** A person may correct one typo. */
+/** How many typed passwords one command tries on a cluster. Two let a person correct one typo. */
 const MAX_TYPED_PASSWORDS = 2
 
 /**
  * Logs an admin in on these targets of a cluster, and returns the credential that they accepted.
  * The admin stays logged in.
- * @throws {LockstepError} `ADMIN_REFUSED`, as a `MistypedPasswordError` if a person should type it again
+ * @throws {LockstepError} `ADMIN_REFUSED`, as a `MistypedPasswordError` if a person should type it
+ *   again
  */
 export async function logInAdmin(
   scope: AdminScope,
@@ -40,8 +41,8 @@ export async function logInAdmin(
   targets = cluster.targets,
 ): Promise<Credential> {
   const adminState = await readAdminState(scope, cluster)
-  // Only `admin-state` offers a choice of admins. Pass over one who is missing or locked on any HSM,
-  // since that login might still succeed, and changes would then reach only the other HSMs.
+  // Only `admin-state` offers a choice of admins. Pass over one who is missing or locked on any
+  // HSM, since that login might still succeed, and changes would then reach only the other HSMs.
   const listings = adminState ? await readListings(session, targets) : []
 
   const refusals: AdminRefusal[] = []
@@ -65,8 +66,9 @@ export async function logInAdmin(
 }
 
 /**
- * Lets a plan stop early, before any password is read, if `logInAdmin` would have none to try.
- * With `admin-state`, that can't be known yet, because a refusal there rules out only one password.
+ * Checks that `logInAdmin` would have a password to try, so that a plan can stop before it reads
+ * any. With `admin-state`, that can't be known yet, because a refusal there rules out only one
+ * password.
  * @returns the Region's `admin-state`, as `readAdminState` does
  * @throws {LockstepError} `ADMIN_REFUSED`
  */
@@ -86,7 +88,10 @@ export function isAdminRefused({ state, clusterId, targets, admin }: AdminLoginC
   return wasAdminRefused(state.document, { clusterId, hsmIds: hsmIdsOf(targets) }, admin)
 }
 
-/** One HSM's refusal keeps a password from being tried on the cluster's other HSMs too. */
+/**
+ * Tells whether an admin's password may be tried on a cluster. One HSM's refusal keeps a password
+ * from being tried on the cluster's other HSMs too.
+ */
 function mayTry(
   scope: AdminScope,
   cluster: AdminLoginCluster,
@@ -94,17 +99,21 @@ function mayTry(
   credential: AdminCredential,
 ): boolean {
   const { clusterId, targets } = cluster
-  const earlier = scope.adminPasswords.refusalsOn(clusterId, credential.user)
+  const earlierRefusals = scope.adminPasswords.refusalsOn(clusterId, credential.user)
   // Not even `--retry` lets one command try a password twice, however many families it has.
-  if (includesCredential(earlier, credential)) return false
+  if (includesCredential(earlierRefusals, credential)) return false
   if (credential.isTyped)
-    return earlier.filter(({ isTyped }) => isTyped).length < MAX_TYPED_PASSWORDS
+    return earlierRefusals.filter(({ isTyped }) => isTyped).length < MAX_TYPED_PASSWORDS
   if (adminState === null) return mayTryStored(scope, cluster)
-  const where = { clusterId, hsmIds: hsmIdsOf(targets) }
-  return scope.retry || !wasRefused(adminState.document, where, credential)
+  const refusalScope = { clusterId, hsmIds: hsmIdsOf(targets) }
+  return scope.retry || !wasRefused(adminState.document, refusalScope, credential)
 }
 
-/** Without `admin-state`, no state may have the refused password, so a refusal counts for any. */
+/**
+ * Tells whether an `admin-password` that wasn't typed may be tried in a family without
+ * `admin-state`. The family's state must not have the admin's password, so it can't say which one
+ * was refused, and a refusal counts for every password.
+ */
 function mayTryStored({ adminPasswords, retry }: AdminScope, cluster: AdminLoginCluster): boolean {
   if (adminPasswords.refusalsOn(cluster.clusterId, cluster.admin).length > 0) return false
   return retry || !isAdminRefused(cluster)
@@ -140,14 +149,14 @@ async function recordAdminRefusal(
   adminState: StoredState | null,
   refusal: AdminRefusal,
 ): Promise<void> {
-  const where = refusalScopeOf(cluster.clusterId, [refusal.target])
+  const refusalScope = refusalScopeOf(cluster.clusterId, [refusal.target])
   if (adminState === null) {
-    await inEachState(family, cluster, async (state) => {
-      if (wasAdminRefused(state.document, where, cluster.admin)) return
-      await state.updateWithoutLease((draft) => addAdminRefusal(draft, where, cluster.admin))
+    await updateStatesSharingAdmin(family, cluster, async (state) => {
+      if (wasAdminRefused(state.document, refusalScope, cluster.admin)) return
+      await state.updateWithoutLease((draft) => addAdminRefusal(draft, refusalScope, cluster.admin))
     })
-  } else if (!wasRefused(adminState.document, where, refusal)) {
-    await adminState.updateWithoutLease((draft) => addRefusal(draft, where, refusal))
+  } else if (!wasRefused(adminState.document, refusalScope, refusal)) {
+    await adminState.updateWithoutLease((draft) => addRefusal(draft, refusalScope, refusal))
   }
 }
 
@@ -164,14 +173,17 @@ async function recordAcceptance(
   await clearAdminRefusal(family, cluster)
 }
 
-/** Lets all families try `admin-password` on a cluster again. Usually there is nothing to write. */
+/**
+ * Clears a cluster's refusal of `admin-password`, in all families that share the admin. Writes
+ * nothing unless this family's state has such a refusal.
+ */
 export async function clearAdminRefusal(
   family: FamilyContext | null,
   cluster: AdminLoginCluster,
 ): Promise<void> {
   const { clusterId, admin } = cluster
   if (!cluster.state || !wasAdminRefused(cluster.state.document, { clusterId }, admin)) return
-  await inEachState(family, cluster, async (state) => {
+  await updateStatesSharingAdmin(family, cluster, async (state) => {
     if (!wasAdminRefused(state.document, { clusterId }, admin)) return
     await state.updateWithoutLease((draft) => forgetAdminRefusal(draft, clusterId, admin))
   })
@@ -184,7 +196,7 @@ export async function clearAdminRefusal(
  * This doesn't help families that run at the same moment, or that are in another lockstep.yaml.
  * Each of those still tries the password once.
  */
-async function inEachState(
+async function updateStatesSharingAdmin(
   family: FamilyContext | null,
   cluster: AdminLoginCluster,
   update: (state: StoredState) => Promise<void>,
@@ -192,10 +204,10 @@ async function inEachState(
   if (cluster.state) await update(cluster.state)
   // Skip families whose state needs a passphrase, since nobody expects a prompt for another family.
   // Ignore errors too, since this run may have no access to another family's state.
-  const others = (family?.openFamiliesSharingAdmin(cluster) ?? []).filter(
+  const neighbors = (family?.openFamiliesSharingAdmin(cluster) ?? []).filter(
     ({ settings }) => !asksForPassphrase(settings),
   )
   await Promise.all(
-    others.map((other) => catchExpected(other.states.read(cluster.region).then(update))),
+    neighbors.map((neighbor) => catchExpected(neighbor.states.read(cluster.region).then(update))),
   )
 }

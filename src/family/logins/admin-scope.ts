@@ -28,9 +28,9 @@ export interface AdminLoginCluster extends AdminCluster {
 }
 
 /**
- * Returns the scope of a family's run, for a login on one cluster. What the run leaves out, the
- * commands that it suggests must skip: the Regions that it hasn't listed, and that cluster's other
- * HSMs.
+ * Returns the scope for an admin's login on one cluster of a family. Its `skip` has what the run
+ * leaves out, so that suggested commands skip the same: the Regions whose clusters weren't listed,
+ * and the cluster's HSMs that aren't in `targets`.
  */
 export function adminScopeOf(
   family: FamilyContext,
@@ -38,14 +38,14 @@ export function adminScopeOf(
   retry = false,
 ): AdminScope {
   const { settings, io, adminPasswords, admins } = family
-  const seen = family.seenClusters()
+  const listedClusters = family.seenClusters()
   const regions = new Set(settings.members.map(({ region }) => region))
-  const own = seen.filter((cluster) => cluster.clusterId === clusterId)
+  const matchingClusters = listedClusters.filter((cluster) => cluster.clusterId === clusterId)
   const skip = new Skip(
-    [...regions].filter((region) => !seen.some((cluster) => cluster.region === region)),
-    hsmIdsOf(own).filter((hsmId) => !hsmIdsOf(targets).includes(hsmId)),
+    [...regions].filter((region) => !listedClusters.some((cluster) => cluster.region === region)),
+    hsmIdsOf(matchingClusters).filter((hsmId) => !hsmIdsOf(targets).includes(hsmId)),
   )
-  const utility = chooseUtility(settings, own)
+  const utility = chooseUtility(settings, matchingClusters)
   const command = family.command.bind(family)
   return { family, io, adminPasswords, admins, retry, utility, skip, command }
 }

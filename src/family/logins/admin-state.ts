@@ -10,7 +10,7 @@ import { verifiedCredentials } from '../secrets/credentials.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 
-/** Where a command gets the admins' passwords from. An `FamilyContext` has both. */
+/** Where a command gets the admins' passwords from. A `FamilyContext` has both. */
 type AdminSources = Pick<AdminScope, 'admins' | 'adminPasswords'>
 
 /**
@@ -72,8 +72,8 @@ export async function* adminCredentials(
   if (adminPasswords.hasFlagFor(clusterId))
     yield { user, password: await adminPasswords.read(cluster), isTyped }
   if (admins && adminState) {
-    for (const known of verifiedCredentials(admins.settings, adminState.document, clusterId))
-      yield { ...known, isTyped: false }
+    for (const credential of verifiedCredentials(admins.settings, adminState.document, clusterId))
+      yield { ...credential, isTyped: false }
   }
   yield { user, password: await adminPasswords.read(cluster), isTyped }
 }
@@ -103,14 +103,18 @@ export async function readAdminPasswords(
 }
 
 /**
- * The prompts follow each other, so it's easy to type the admin's password for a user. The state
- * or the user's applications would then have that password.
+ * Checks that none of the users' passwords is an admin's. The prompts follow each other, so it's
+ * easy to type the admin's password for a user. The state or the user's applications would then
+ * have that password.
+ * @throws {LockstepError} `PASSWORD_UNUSABLE`
  */
 export function requireNoAdminPassword(
-  given: readonly Credential[],
+  credentials: readonly Credential[],
   adminPasswords: readonly Secret[],
 ): void {
-  const mistaken = given.find(({ password }) => adminPasswords.some((one) => one.equals(password)))
+  const mistaken = credentials.find(({ password }) =>
+    adminPasswords.some((adminPassword) => adminPassword.equals(password)),
+  )
   if (mistaken === undefined) return
   throw new LockstepError(
     'PASSWORD_UNUSABLE',

@@ -54,10 +54,10 @@ export interface LoginResult {
  * Makes the logins of one run in a way that can't lock a user: each refusal is written to the state
  * at once, and the refused password isn't tried there again.
  *
- * Don't make concurrent calls for the same cluster, since they would share a session. The exception is
- * `withKeys` for different pairs of clusters: each pair has its own session, and their logins take turns.
- * The methods throw `LockstepError` if an HSM neither accepts nor refuses a login, or if the state
- * can't be written.
+ * Don't make concurrent calls for the same cluster, since they would share a session. The exception
+ * is `withKeys` for different pairs of clusters: each pair has its own session, and their logins
+ * take turns. The methods throw `LockstepError` if an HSM neither accepts nor refuses a login, or
+ * if the state can't be written.
  */
 export class LoginGuard {
   readonly #results: { clusterId: ClusterId; credential: Credential; result: LoginResult }[] = []
@@ -68,24 +68,26 @@ export class LoginGuard {
   readonly #logouts = new Map<ClusterId, Promise<unknown>>()
   /** The passwords that were accepted at their last try, by cluster and user. */
   readonly #accepted = new Map<string, Credential>()
-  /** `withKeys` logs in to a cluster in turn, so that each login knows of the refusal before it. */
-  readonly #turns = new Map<ClusterId, ReturnType<typeof pLimit>>()
+  /** The queue of each cluster's logins in `withKeys`, so that each knows of earlier refusals. */
+  readonly #loginQueues = new Map<ClusterId, ReturnType<typeof pLimit>>()
 
   /**
    * @param retry whether `--retry` allows one more try of all passwords that earlier runs saw
    *   refused, or `stored-once` for the try of a failover or failback: see `#spendRetry`
-   * @param typed the passwords that a person has just typed, which get one more try without `retry`
-   * @param watch is awaited before a listing of keys and each of its pages, and ends it by throwing
+   * @param typedCredentials the passwords that a person has just typed, which get one more try
+   *   without `retry`
+   * @param watch runs before a listing of keys, and before each page. It throws to cancel the
+   *   listing.
    */
   constructor(
     private readonly family: FamilyContext,
     private readonly sessions: SessionPool,
     private readonly retry: boolean | 'stored-once',
-    private readonly typed: readonly Credential[] = [],
+    private readonly typedCredentials: readonly Credential[] = [],
     private readonly watch?: () => Promise<void>,
   ) {}
 
-  /** Calls `logInAdmin` for this run. */
+  /** Logs an admin in with this run's `--retry`, and returns the credential that was accepted. */
   logInAdmin(
     session: HsmSession,
     cluster: GuardedCluster,
@@ -97,50 +99,52 @@ export class LoginGuard {
 
   /**
    * Tries a password once on each target of a cluster, except where an earlier refusal forbids it.
-   * Calling this again with the same cluster and login returns the first result.
+   * Calling this again with the same cluster and credential returns the first result.
    */
   async tryPassword(cluster: GuardedCluster, credential: Credential): Promise<LoginResult> {
     const { clusterId } = cluster
-    const earlier = this.#results.find(
-      (made) => made.clusterId === clusterId && includesCredential([made.credential], credential),
+    const earlierTry = this.#results.find(
+      (entry) =>
+        entry.clusterId === clusterId && includesCredential([entry.credential], credential),
     )
-    if (earlier) return earlier.result
+    if (earlierTry) return earlierTry.result
 
-    const isAllowed =
+    const mayRetry =
       this.retry === true ||
-      includesCredential(this.typed, credential) ||
+      includesCredential(this.typedCredentials, credential) ||
       (await this.#spendRetry(cluster, credential))
-    const toTry = cluster.targets.filter(
-      (target) => isAllowed || !hasRefused(cluster, credential, target),
+    const targetsToTry = cluster.targets.filter(
+      (target) => mayRetry || !hasRefused(cluster, credential, target),
     )
     const accepted: Target[] = []
     const failures: FailedLogin[] = []
-    for (const [index, target] of toTry.entries()) {
+    for (const [index, target] of targetsToTry.entries()) {
       const failure = await this.#logInAndOut(cluster, target, credential)
       if (failure === null) {
         accepted.push(target)
       } else {
         failures.push(failure)
-        // The remaining HSMs will probably refuse too. Include them, and take those out afterward
-        // that haven't, so that a large cluster doesn't use up the versions of the state's secret.
-        await recordRefusal(cluster, credential, toTry.slice(index))
+        // The remaining HSMs will probably refuse too. Record them now, and later remove those that
+        // have accepted. One write for each HSM could use up the versions of the state's secret.
+        await recordRefusal(cluster, credential, targetsToTry.slice(index))
       }
     }
     const result = { isAccepted: accepted.length === cluster.targets.length, accepted, failures }
     if (result.isAccepted) await clearRefusal(cluster, credential)
     else await narrowRefusal(cluster, credential, accepted)
-    if (toTry.length > 0) this.#results.push({ clusterId, credential, result })
+    if (targetsToTry.length > 0) this.#results.push({ clusterId, credential, result })
     return result
   }
 
   /**
-   * A login may have failed for a passing reason, and in an outage no Region should be stopped for
-   * that. So a stored password gets one more try unasked. The state remembers that try beforehand, or
-   * repeating the command would lock the user.
+   * Uses up the one retry that a failover or failback has for a stored password that was refused.
+   * The login may have failed for a temporary reason, and in an outage no Region should be stopped
+   * for that. The retry is recorded in the state first, since repeating the command would otherwise
+   * lock the user.
    *
-   * The try is used up even if it gets no answer. After that, a failover restarts the Region's
+   * The retry is used up even if it gets no answer. After that, a failover restarts the Region's
    * applications, unless a person adds `--retry`.
-   * @returns whether to make that try now
+   * @returns whether the caller may try the password now
    */
   async #spendRetry(cluster: GuardedCluster, credential: Credential): Promise<boolean> {
     const { state } = cluster
@@ -149,8 +153,8 @@ export class LoginGuard {
     const refusal = findRefusal(state.document, cluster, credential)
     if (refusal === undefined || refusal.wasRetried) return false
     await state.update((draft) => {
-      const stored = findRefusal(draft, cluster, credential)
-      if (stored) stored.wasRetried = true
+      const draftRefusal = findRefusal(draft, cluster, credential)
+      if (draftRefusal) draftRefusal.wasRetried = true
     })
     return true
   }
@@ -210,9 +214,9 @@ export class LoginGuard {
     const session = await this.sessions.get('user', targets)
     if (!session.keys) throw new LockstepError('USAGE', 'only CloudHSM CLI can list keys')
     try {
-      for (const one of logins) {
-        const inTurn = getOrCreate(this.#turns, one.cluster.clusterId, () => pLimit(1))
-        await inTurn(() => this.#requireLogin(session, one))
+      for (const login of logins) {
+        const enqueue = getOrCreate(this.#loginQueues, login.cluster.clusterId, () => pLimit(1))
+        await enqueue(() => this.#requireLogin(session, login))
       }
       return await work(session.keys)
     } finally {
@@ -221,9 +225,11 @@ export class LoginGuard {
     }
   }
 
+  /** Logs a user in and leaves it logged in, or throws `LOGIN_REFUSED`. */
   async #requireLogin(session: HsmSession, { cluster, credential }: ClusterLogin): Promise<void> {
     const [target] = cluster.targets
-    // A password that was just set works, although the state keeps its refusal until the stage ends.
+    // A password that was just set works, although the state keeps its refusal until the stage
+    // ends.
     const wasAccepted = this.#accepted
       .get(mapKeyOf(cluster, credential))
       ?.password.equals(credential.password)
@@ -252,8 +258,8 @@ function mapKeyOf({ clusterId }: { readonly clusterId: ClusterId }, { user }: Cr
 }
 
 /**
- * Takes the targets that have accepted a password out of their cluster's refusal. Otherwise a repair
- * couldn't tell one bad HSM from the good ones, and would have to stop the applications.
+ * Takes the targets that have accepted a password out of their cluster's refusal. Otherwise a
+ * repair couldn't tell one bad HSM from the good ones, and would have to stop the applications.
  */
 async function narrowRefusal(
   { state, clusterId, targets }: GuardedCluster,

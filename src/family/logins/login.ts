@@ -53,7 +53,7 @@ export async function logIn(
   target: Target,
   { user, password }: Credential,
 ): Promise<FailedLogin | null> {
-  const where = locationOf(target)
+  const location = locationOf(target)
   const beforeSend = async () => throwIfInterrupted(io.signal)
   const answer = await session.login(target, user, password, { beforeSend })
   if (answer.kind !== 'done' && (answer.kind !== 'refused' || answer.reason === 'busy')) {
@@ -61,12 +61,12 @@ export async function logIn(
     throw new LockstepError(
       answer.kind === 'failed' ? 'UTILITY_FAILED' : 'HSM_UNREACHABLE',
       new Message(
-        `${formatLocation(where)} neither accepted nor refused a login`,
+        `${formatLocation(location)} neither accepted nor refused a login`,
         new Quotation(answer.text),
       ),
     )
   }
-  const subject = { user: formatUser(user), ...where }
+  const subject = { user: formatUser(user), ...location }
   if (answer.kind === 'done') {
     io.report({ type: 'logged-in', ...subject })
     return null
@@ -78,20 +78,21 @@ export async function logIn(
 /**
  * Describes a user's failed logins, and quotes the utility. It blames the password only if the
  * utility does.
- * @param failures none if only the state remembers a failure, since it doesn't keep the words
+ * @param failures empty if only the state remembers a failure, since it doesn't keep the utility's
+ *   message
  * @param password what to call the password
  */
 export function describeFailedLogins(
-  where: string,
+  location: string,
   user: HsmUserRef,
   failures: readonly FailedLogin[],
   password = 'the password',
 ): Message {
   const { name } = user
-  if (failures.length === 0) return new Message(`an earlier login of ${name} failed on ${where}`)
+  if (failures.length === 0) return new Message(`an earlier login of ${name} failed on ${location}`)
   const headline = failures.every(({ words }) => indicatesBadPassword(words))
-    ? `${where} refused ${password} of ${name}`
-    : `the login of ${name} failed on ${where}`
+    ? `${location} refused ${password} of ${name}`
+    : `the login of ${name} failed on ${location}`
   return new Message(headline, ...quoteFailures(failures))
 }
 
@@ -135,12 +136,14 @@ interface RecordingCluster {
   readonly state: StoredState | null
 }
 
-/** Returns what a refusal by these targets of one cluster counts for. */
+/** Returns the scope of a refusal by these targets: the whole cluster, or only their HSMs. */
 export function refusalScopeOf(clusterId: ClusterId, targets: readonly Target[]): RefusalScope {
   return targets.some(isCluster) ? { clusterId } : { clusterId, hsmIds: hsmIdsOf(targets) }
 }
 
-/** Tells whether the state remembers that a cluster, or this target of it, has refused a password. */
+/**
+ * Tells whether the state remembers that a cluster, or this target of it, has refused a password.
+ */
 export function hasRefused(
   { state, clusterId }: RecordingCluster,
   credential: Credential,

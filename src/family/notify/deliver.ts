@@ -14,7 +14,7 @@ export interface Notification {
   /** The whole message as readable text. The key is `text` because Slack displays that key. */
   readonly text: string
   readonly family: string
-  /** For example `rotate start`. */
+  /** The command that sends it, such as `rotate start`. */
   readonly command: string
   readonly outcome: Outcome | 'signatures-needed'
   /** The code of the error, or else of the worst finding, if there is one. */
@@ -22,7 +22,7 @@ export interface Notification {
   /** `critical` if a person must act, so that a pager can take only those messages. */
   readonly severity: 'critical' | 'info'
   readonly simulated: boolean
-  /** UTC, ISO 8601. */
+  /** When it was sent, in UTC and ISO 8601. */
   readonly at: string
 }
 
@@ -46,7 +46,9 @@ const MAX_SUBJECT_LENGTH = 99
  * @returns null on success, or else how the receiver refused the message, such as `HTTP 403`
  */
 export function deliver(delivery: Delivery): Promise<string | null> {
-  return { sns: publishToTopic, webhook: post, command: pipe }[delivery.receiver.kind](delivery)
+  return { sns: publishToTopic, webhook: postToWebhook, command: pipeToCommand }[
+    delivery.receiver.kind
+  ](delivery)
 }
 
 async function publishToTopic({
@@ -81,7 +83,7 @@ async function publishToTopic({
  * Posts the message to a webhook. It uses the same HTTP handler as the calls to AWS, so that the
  * proxy and the CA bundle apply. That handler doesn't follow redirects.
  */
-async function post({
+async function postToWebhook({
   family,
   receiver,
   scope,
@@ -91,10 +93,10 @@ async function post({
   const { HttpRequest } = await import('@smithy/core/protocols')
   const { HttpHandler } = await import('../../aws/http-handler.js')
   const { io, aws } = family
-  const stored =
+  const storedUrl =
     receiver.urlSource &&
     (await readSource(receiver.urlSource, { label: "a webhook's URL", io, aws, scope }))
-  const url = new URL(firstLine(stored?.reveal() ?? receiver.value))
+  const url = new URL(firstLine(storedUrl?.reveal() ?? receiver.value))
   // The text may quote AWS, an HSM or the state. Escape "<", because Slack would turn <…> into a
   // link or a mention.
   const body = JSON.stringify({ ...message, text: message.text.replaceAll('<', '&lt;') })
@@ -112,7 +114,13 @@ async function post({
   return statusCode < 300 ? null : `HTTP ${statusCode}`
 }
 
-async function pipe({ family, receiver, message, signal }: Delivery): Promise<string | null> {
+/** Runs the receiver's command, with the notification as JSON on its standard input. */
+async function pipeToCommand({
+  family,
+  receiver,
+  message,
+  signal,
+}: Delivery): Promise<string | null> {
   const { error } = await family.runCommand(receiver.value, {
     variables: { LOCKSTEP_OUTCOME: message.outcome, LOCKSTEP_TEXT: message.text },
     input: Buffer.from(`${JSON.stringify(message)}\n`),

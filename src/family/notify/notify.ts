@@ -25,7 +25,7 @@ interface Sender {
   readonly isWatched: boolean
 }
 
-const ANSWER_WITHIN_S = 10
+const DELIVERY_TIMEOUT_SECONDS = 10
 
 /**
  * Sends a message to all receivers in the `notify` setting at once. A receiver that fails or hangs
@@ -87,7 +87,7 @@ function regionsForReceiver(
   const arn = parseArn(value)
   const regions = arn
     ? [arn.region]
-    : settings.regions.filter((one) => !aws.timedOutRegions.has(one))
+    : settings.regions.filter((region) => !aws.timedOutRegions.has(region))
   return regions.filter((region) => !excluded.includes(region))
 }
 
@@ -97,14 +97,14 @@ async function tryToDeliver(
   region: RegionName,
 ): Promise<string | Message | null> {
   const { family } = delivery
-  const ended = new AbortController()
-  const { signal } = ended
+  const controller = new AbortController()
+  const { signal } = controller
   try {
     return await Promise.race([
       deliver({ ...delivery, scope: family.scopeOf(region), signal }),
       family.clock
-        .wait(ANSWER_WITHIN_S * 1000, signal)
-        .then(() => `no answer within ${ANSWER_WITHIN_S} s`),
+        .wait(DELIVERY_TIMEOUT_SECONDS * 1000, signal)
+        .then(() => `no answer within ${DELIVERY_TIMEOUT_SECONDS} s`),
     ])
   } catch (error) {
     if (error instanceof LockstepError) return error.text
@@ -113,6 +113,6 @@ async function tryToDeliver(
     const { code, name } = error as NodeJS.ErrnoException
     return code ?? name
   } finally {
-    ended.abort()
+    controller.abort()
   }
 }

@@ -14,7 +14,8 @@ import { wasRefused } from '../state/refusals.js'
 import { publishedCredentials, type Region } from './region.js'
 
 /**
- * What each condition means for a command. If several conditions apply to a Region, it has the first.
+ * What each condition means for a command. If several conditions apply to a Region, it has the
+ * first.
  * - `works` is what lockstep reports. It's null if lockstep can't tell.
  * - `needsRepair` says that setting the Region's password again is called for.
  * - `isDown` says that its applications can't log in at all, so stopping them costs nothing.
@@ -34,7 +35,7 @@ export const CONDITIONS = {
   untried: { works: null, needsRepair: false, isDown: false },
   /** The logins succeeded, but the user sees no key. */
   'without-keys': { works: false, needsRepair: false, isDown: false },
-  /** Every target accepted every published password at the last contact. */
+  /** Every target accepted every published password at the last probe. */
   works: { works: true, needsRepair: false, isDown: false },
 } as const
 
@@ -43,11 +44,11 @@ export type Condition = keyof typeof CONDITIONS
 
 /** What a command has seen of a Region, beyond its state and its secrets. */
 export interface RegionObservation {
-  /** How the last contact with the HSMs ended, if it has shown anything. */
+  /** The result of the last attempt to log in on the Region's HSMs, if it has shown anything. */
   readonly probe?: 'accepted' | 'refused' | 'unreachable' | undefined
   /** The users that the targets have listed. */
   readonly listings?: readonly UserListing[]
-  /** Whether a user has seen no key: an alternating one, or any on a cluster that was cold. */
+  /** Whether an alternating user, or any user on a cluster that was cold, has seen no key. */
   readonly lacksKeys?: boolean
   /** The HSMs that don't count. */
   readonly skip?: Skip
@@ -55,28 +56,32 @@ export interface RegionObservation {
   readonly credentials?: readonly Credential[] | undefined
 }
 
-/** A command's evidence for each Region that it has any for. */
+/** What a command has seen of each Region. A Region of which it has seen nothing is left out. */
 export type ObservationsByRegion = ReadonlyMap<RegionName, RegionObservation>
 
-/** @param region an error or null if the Region wasn't read */
+/**
+ * Returns a Region's condition, from its state, its secrets and what the command has observed.
+ * @param region an error or null if the Region wasn't read
+ */
 export function conditionOf(
   settings: FamilySettings,
   region: Region | LockstepError | null,
-  seen: RegionObservation = {},
+  observation: RegionObservation = {},
 ): Condition {
-  if (seen.probe === 'unreachable' || hasCode(region, 'AWS_UNREACHABLE')) return 'unreachable'
+  if (observation.probe === 'unreachable' || hasCode(region, 'AWS_UNREACHABLE'))
+    return 'unreachable'
   if (region === null || region instanceof LockstepError) return 'untried'
   if (isStopped({ region })) return 'stopped'
   if (region.clusters.every(({ hsms }) => hsms.length === 0)) return 'cold'
 
-  const credentials = seen.credentials ?? publishedCredentials(settings, region)
-  const refusals = region.clusters.flatMap((cluster) =>
-    credentials.map((credential) => countRefusing(region, cluster, credential, seen)),
+  const credentials = observation.credentials ?? publishedCredentials(settings, region)
+  const extents = region.clusters.flatMap((cluster) =>
+    credentials.map((credential) => extentOfRefusal(region, cluster, credential, observation)),
   )
-  if (refusals.includes('all')) return 'refuses'
-  if (refusals.includes('some') || seen.probe === 'refused') return 'degraded'
-  if (seen.probe !== 'accepted') return 'untried'
-  return seen.lacksKeys ? 'without-keys' : 'works'
+  if (extents.includes('all')) return 'refuses'
+  if (extents.includes('some') || observation.probe === 'refused') return 'degraded'
+  if (observation.probe !== 'accepted') return 'untried'
+  return observation.lacksKeys ? 'without-keys' : 'works'
 }
 
 /** Tells whether a Region's state says that its applications are stopped. */
@@ -89,8 +94,11 @@ export function isRefusing(condition: Condition): boolean {
   return condition === 'refuses' || condition === 'degraded'
 }
 
-/** Counts the HSMs of a cluster that have refused a password, or list its user as locked or missing. */
-function countRefusing(
+/**
+ * Returns whether none, some or all of a cluster's HSMs have refused a password, or list its user
+ * as locked or missing.
+ */
+function extentOfRefusal(
   { state }: Region,
   cluster: Cluster,
   credential: Credential,
@@ -101,8 +109,10 @@ function countRefusing(
   function refuses(hsmId: HsmId): boolean {
     const scope = { clusterId: cluster.clusterId, hsmIds: [hsmId] }
     if (wasRefused(state.document, scope, credential)) return true
-    const own = listings.filter(({ target }) => target.hsms.some((hsm) => hsm.hsmId === hsmId))
-    return own.some((listing) => !isUsable(listing, credential.user))
+    const hsmListings = listings.filter(({ target }) =>
+      target.hsms.some((hsm) => hsm.hsmId === hsmId),
+    )
+    return hsmListings.some((listing) => !isUsable(listing, credential.user))
   }
 
   const hsms = activeHsms(cluster, skip)

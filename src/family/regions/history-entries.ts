@@ -1,4 +1,5 @@
-// A family's history for people and auditors: the decisions and outages of its Regions, as one list.
+// A family's history for people and auditors: the decisions and outages of its Regions, as one
+// list.
 
 import { distinctBy, groupBy } from '../../core/collections.js'
 import type { RegionName } from '../../core/ids.js'
@@ -14,9 +15,10 @@ import { type Attribution, currentOutage, hasLostExactly } from '../state/outage
 /** One row of the history. Times are UTC, ISO 8601. */
 export interface HistoryEntry {
   readonly at: string
-  /** To `adopt` is to keep a password that was set outside lockstep. */
+  /** What was done. To `adopt` is to keep a password that was set outside lockstep. */
   readonly kind: DecisionKind | 'failover' | 'failback'
   /**
+   * How it has ended:
    * - `done`: every Region has got the password, or the family has failed back.
    * - `unfinished`: a change or a failback hasn't reached every Region yet.
    * - `replaced`: a later change or failover came before it was done.
@@ -50,36 +52,39 @@ function decisionEntries(history: History): HistoryEntry[] {
   const decisions = history.decisions.filter(({ at }) => at !== FIRST_ADOPTION_TIME)
   return decisions.map((decision) => {
     const { kind, generation, endedAt = null } = decision
-    const withoutEnd = decision === decisions.at(-1) ? 'unfinished' : 'replaced'
-    const result = endedAt ? 'done' : withoutEnd
+    const resultIfNotDone = decision === decisions.at(-1) ? 'unfinished' : 'replaced'
+    const result = endedAt ? 'done' : resultIfNotDone
     const isGiven = generationById(history, generation)?.isGiven
     return { kind, ...attributionOf(decision), result, endedAt, generation, isGiven }
   })
 }
 
-/** Each remaining Region has its own copy of an outage, and a failback may have ended only some. */
+/**
+ * Returns an entry for each failover and failback. Each remaining Region has its own copy of an
+ * outage, and a failback may have ended only some.
+ */
 function outageEntries(states: readonly RegionState[]): HistoryEntry[] {
   const current = currentOutage(states)
-  const all = states.flatMap(({ outages }) => outages)
+  const allOutages = states.flatMap(({ outages }) => outages)
   const failovers: HistoryEntry[] = []
   const failbacks: HistoryEntry[] = []
-  for (const copies of groupBy(all, ({ at }) => at).values()) {
+  for (const copies of groupBy(allOutages, ({ at }) => at).values()) {
     const [outage] = copies
     const isOngoing =
       current !== null && copies.some((copy) => !copy.ended && hasLostExactly(copy, current.lost))
     const failback = lastFailback(copies)
     const endedAt = failback && !isOngoing ? failback.at : null
-    const withoutEnd = isOngoing ? 'ongoing' : 'replaced'
+    const resultIfNotDone = isOngoing ? 'ongoing' : 'replaced'
     failovers.push({
       kind: 'failover',
       ...attributionOf(outage),
-      result: endedAt ? 'done' : withoutEnd,
+      result: endedAt ? 'done' : resultIfNotDone,
       endedAt,
       regions: outage.lost,
     })
     if (failback === undefined) continue
     // A failback begins a new outage for the Regions that it skips.
-    const skipped = all.find(({ at }) => at === failback.at)?.lost ?? []
+    const skipped = allOutages.find(({ at }) => at === failback.at)?.lost ?? []
     const regions = outage.lost.filter((region) => !skipped.includes(region))
     failbacks.push({
       kind: 'failback',
@@ -93,7 +98,10 @@ function outageEntries(states: readonly RegionState[]): HistoryEntry[] {
   return [...distinctBy(failbacks, ({ at }) => at), ...failovers]
 }
 
-/** If a failback was killed and repeated, the run that has finished it counts. */
+/**
+ * Returns the latest failback that has ended a copy of an outage. If a failback was killed and
+ * repeated, the run that has finished it counts.
+ */
 function lastFailback(copies: readonly Outage[]): Attribution | undefined {
   const ends = copies.flatMap(({ ended }) => (ended?.kind === 'failback' ? ended : []))
   return ends.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).at(-1)

@@ -10,12 +10,12 @@ import { includedRegions } from '../settings/skip.js'
 import type { StoredState } from '../state/stored-state.js'
 import { lostRegions, type Region, type RegionsByName } from './region.js'
 
-/** How much longer than for the other Regions a command waits for one that is lost. */
+/** How long a command still waits for a lost Region after all other Regions have answered. */
 const LOST_GRACE_MS = 3_000
 
 /** What a command has read of a family. */
 export interface FamilySnapshot {
-  /** It has a lost Region only if that has answered in time. */
+  /** The Regions that were read. A lost Region is included only if it has answered in time. */
   readonly allRegions: RegionsByName
   /** The command's own `skip`, together with the lost Regions. */
   readonly skip: Skip
@@ -33,9 +33,12 @@ export interface RegionResponse {
  * Reads all Regions that `--skip` doesn't name, and waits only briefly for those that are lost.
  * @throws {LockstepError} as `readRegions` does
  */
-export async function readFamily(family: FamilyContext, given: Skip): Promise<FamilySnapshot> {
-  const { answers, skip } = await fetchAllRegions(family, given, fetchRegion)
-  return { allRegions: await regionsFrom(family, answers), skip }
+export async function readFamily(
+  family: FamilyContext,
+  requestedSkip: Skip,
+): Promise<FamilySnapshot> {
+  const { responses, skip } = await fetchAllRegions(family, requestedSkip, fetchRegion)
+  return { allRegions: await regionsFromResponses(family, responses), skip }
 }
 
 /**
@@ -44,45 +47,52 @@ export async function readFamily(family: FamilyContext, given: Skip): Promise<Fa
  *   is thrown too, because all Regions share that passphrase.
  */
 export async function readRegions(family: FamilyContext, skip: Skip): Promise<RegionsByName> {
-  const asked = includedRegions(family.settings, skip).map((name) => fetchRegion(family, name))
-  return regionsFrom(family, await Promise.all(asked))
+  const requests = includedRegions(family.settings, skip).map((name) => fetchRegion(family, name))
+  return regionsFromResponses(family, await Promise.all(requests))
 }
 
 /**
- * Asks all Regions at once, since only their states say which are lost. Returns the answers in the
- * family's order, without those of lost Regions that were too slow.
+ * Calls `fetchOne` for all Regions that `--skip` doesn't name. It calls them at once, since only
+ * their states say which are lost.
+ * @returns the responses in the family's order, without those of lost Regions that were too slow,
+ *   and a `skip` that includes the lost Regions
  */
-export async function fetchAllRegions<Answer extends Pick<RegionResponse, 'state'>>(
+export async function fetchAllRegions<Result extends Pick<RegionResponse, 'state'>>(
   family: FamilyContext,
-  given: Skip,
-  ask: (family: FamilyContext, name: RegionName) => Promise<Answer>,
-): Promise<{ answers: Answer[]; skip: Skip }> {
+  requestedSkip: Skip,
+  fetchOne: (family: FamilyContext, name: RegionName) => Promise<Result>,
+): Promise<{ responses: Result[]; skip: Skip }> {
   const { settings, clock, aws } = family
-  const names = includedRegions(settings, given.withLost([]))
-  const answers = new Map<RegionName, Answer>()
+  const names = includedRegions(settings, requestedSkip.withLost([]))
+  const responses = new Map<RegionName, Result>()
   const requests = names.map((name) => ({
     name,
-    done: ask(family, name).then((answer) => answers.set(name, answer)),
+    done: fetchOne(family, name).then((response) => responses.set(name, response)),
   }))
 
   for (;;) {
-    const states = withoutErrors([...answers.values()].map(({ state }) => state))
+    const states = withoutErrors([...responses.values()].map(({ state }) => state))
     const lost = lostRegions(
       settings,
       states.map((state) => ({ state })),
     )
-    const open = requests.filter(({ name }) => !answers.has(name))
-    const isComplete = open.every(
+    const pendingRequests = requests.filter(({ name }) => !responses.has(name))
+    const isComplete = pendingRequests.every(
       ({ name }) => lost.includes(name) && aws.timedOutRegions.has(name),
     )
     if (isComplete)
-      return { answers: names.flatMap((one) => answers.get(one) ?? []), skip: given.withLost(lost) }
+      return {
+        responses: names.flatMap((name) => responses.get(name) ?? []),
+        skip: requestedSkip.withLost(lost),
+      }
 
     const answered = new AbortController()
-    const next = Promise.race(open.map(({ done }) => done)).finally(() => answered.abort())
-    if (open.some(({ name }) => !lost.includes(name))) await next
-    else await Promise.race([next, clock.wait(LOST_GRACE_MS, answered.signal)])
-    if (!answered.signal.aborted) for (const { name } of open) aws.markTimedOut(name)
+    const nextResponse = Promise.race(pendingRequests.map(({ done }) => done)).finally(() =>
+      answered.abort(),
+    )
+    if (pendingRequests.some(({ name }) => !lost.includes(name))) await nextResponse
+    else await Promise.race([nextResponse, clock.wait(LOST_GRACE_MS, answered.signal)])
+    if (!answered.signal.aborted) for (const { name } of pendingRequests) aws.markTimedOut(name)
   }
 }
 
@@ -95,27 +105,29 @@ async function fetchRegion(family: FamilyContext, name: RegionName): Promise<Reg
   return { name, clusters, state, secrets }
 }
 
-async function regionsFrom(
+async function regionsFromResponses(
   family: FamilyContext,
-  answers: readonly RegionResponse[],
+  responses: readonly RegionResponse[],
 ): Promise<RegionsByName> {
-  const entries = answers.map(
-    async (one) => [one.name, await regionFromResponse(family, one)] as const,
+  const entries = responses.map(
+    async (response) => [response.name, await regionFromResponse(family, response)] as const,
   )
   const allRegions = new Map(await Promise.all(entries))
-  const mistake = [...allRegions.values()].find((one) => hasCode(one, 'PASSWORD_UNUSABLE', 'USAGE'))
-  if (mistake && family.settings.stateKey.kind !== 'secretsmanager') throw mistake
+  const passphraseError = [...allRegions.values()].find((region) =>
+    hasCode(region, 'PASSWORD_UNUSABLE', 'USAGE'),
+  )
+  if (passphraseError && family.settings.stateKey.kind !== 'secretsmanager') throw passphraseError
   return allRegions
 }
 
-/** Returns a Region, or the first error in its answer. */
+/** Returns the Region that a response describes, or its first error, such as a foreign state. */
 export async function regionFromResponse(
   family: FamilyContext,
   { name, clusters, state, secrets }: RegionResponse,
 ): Promise<Region | LockstepError> {
   if (clusters instanceof LockstepError) return clusters
   if (state instanceof LockstepError) return state
-  const foreign = await catchExpected(family.states.requireNotForeign(state))
-  if (foreign) return foreign
+  const foreignError = await catchExpected(family.states.requireNotForeign(state))
+  if (foreignError) return foreignError
   return secrets instanceof LockstepError ? secrets : { name, clusters, state, secrets }
 }

@@ -35,21 +35,22 @@ export interface Region {
 }
 
 /**
- * The Regions that a command has asked, in the family's order. A Region that couldn't be read maps to
- * its error.
+ * The Regions that a command has tried to read, in the family's order. A Region that couldn't be
+ * read maps to its error.
  */
 export type RegionsByName = ReadonlyMap<RegionName, Region | LockstepError>
 
 /**
- * Checks that AWS lists the family's clusters in a Region, or else a backup of one. Another account may
- * have secrets of the same names, but it doesn't have those.
+ * Checks that AWS lists the family's clusters in a Region, or else a backup of one. Another account
+ * may have secrets of the same names, but it doesn't have those.
  * @throws {LockstepError} `CLUSTER_NOT_FOUND`, or one of the `AWS_` codes
  */
 export async function requireOwnAccount(family: FamilyContext, region: RegionName): Promise<void> {
   if ((await family.listClusters(region)).length > 0) return
   const { name, members } = family.settings
   const backups = await describeBackups(family.aws, family.scopeOf(region))
-  if (backups.some((one) => members.some(({ clusterId }) => clusterId === one.clusterId))) return
+  if (backups.some((backup) => members.some(({ clusterId }) => clusterId === backup.clusterId)))
+    return
   throw new LockstepError(
     'CLUSTER_NOT_FOUND',
     `AWS lists no backup of ${name} in ${region}`,
@@ -72,7 +73,7 @@ export function outageOf(regions: readonly Pick<Region, 'state'>[]): Outage | nu
   return currentOutage(regions.map(({ state }) => state.document))
 }
 
-/** Returns the Regions that the family has failed over from, as far as lockstep.yaml still has them. */
+/** Returns the Regions that the family has failed over from, if lockstep.yaml still has them. */
 export function lostRegions(
   settings: FamilySettings,
   regions: readonly Pick<Region, 'state'>[],
@@ -81,7 +82,7 @@ export function lostRegions(
   return settings.regions.filter((name) => lost.includes(name))
 }
 
-/** Removes the lost Regions that have answered. */
+/** Returns these Regions without the lost ones, even if those have answered. */
 export function withoutLostRegions(allRegions: RegionsByName, { lost }: Skip): RegionsByName {
   return new Map([...allRegions].filter(([name]) => !lost.includes(name)))
 }
@@ -92,9 +93,9 @@ export function historyOf(regions: readonly Pick<Region, 'state'>[]): History {
 }
 
 /**
- * Returns the credentials that a Region *has published*, meaning those that its applications get. They come
- * from the Region's secrets or, if the family has no `secret`, from the state's `lastPublished`
- * generation.
+ * Returns the credentials that a Region *has published*, meaning those that its applications get.
+ * They come from the Region's secrets or, if the family has no `secret`, from the state's
+ * `lastPublished` generation.
  */
 export function publishedCredentials(
   settings: FamilySettings,
@@ -150,9 +151,10 @@ export function replacesPublishedPassword(
 }
 
 /**
- * Returns the credentials in a Region's secrets that no generation has, so a person or another tool must
- * have put them there. Returns none until lockstep has verified a cluster or given applications a
- * password in that Region: before then, an unknown password simply predates the state.
+ * Returns the credentials in a Region's secrets that no generation has, so a person or another tool
+ * must have put them there. Returns none until lockstep has verified a cluster or given
+ * applications a password in that Region: before then, an unknown password simply predates the
+ * state.
  */
 export function driftedCredentials(
   settings: FamilySettings,

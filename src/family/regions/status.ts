@@ -58,8 +58,8 @@ export interface Status {
    */
   readonly desired: (GenerationStatus & { readonly name: PasswordName }) | null
   /**
-   * When the oldest password was stored that a Region's applications get, or should get. Null before
-   * the first decision.
+   * The creation time of the oldest password that any Region's applications get, or should get.
+   * Null before the first decision.
    */
   readonly passwordSince: string | null
   /** When the next rotation is due: `every` after `passwordSince`. Null if either is missing. */
@@ -67,7 +67,7 @@ export interface Status {
   /** Whether the rotation is so late that a daily job should have made it. */
   readonly isOverdue: boolean
   readonly regions: readonly RegionStatus[]
-  /** Newest first. */
+  /** The family's changes, failovers and failbacks, newest first. */
   readonly history: readonly HistoryEntry[]
 }
 
@@ -85,7 +85,7 @@ export interface OutageStatus {
 export interface GenerationStatus {
   readonly id: string
   readonly createdAt: string
-  /** For example `CU:app_crypto`. */
+  /** The users that it has a password for, such as `CU:app_crypto`. */
   readonly users: readonly string[]
 }
 
@@ -93,6 +93,7 @@ export interface GenerationStatus {
 export interface RegionStatus {
   readonly region: RegionName
   /**
+   * How the Region compares with the last decision:
    * - `current`: applications get the desired generation, and it was verified on every cluster that
    *   has HSMs.
    * - `empty`: no generation has been chosen yet.
@@ -151,7 +152,7 @@ interface ClusterStatus {
   readonly role: ClusterSettings['role']
   /** The HSMs that AWS lists now. A cold cluster has none. */
   readonly hsms: readonly HsmId[]
-  /** Those of them that AWS has added since the password was verified. */
+  /** The HSMs that AWS has added since the password was verified. */
   readonly joined: readonly HsmId[]
   /** What logins have verified, or null while the password isn't known. */
   readonly verified: {
@@ -165,18 +166,20 @@ interface ClusterStatus {
   readonly refused: readonly string[]
 }
 
-/** The states in which a family needs attention. */
+/** The states in which a family needs attention, from the most to the least serious. */
 export const STATES_WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty'] as const
 
-/** How long a password may be due before it's overdue, so that a daily job has time to rotate it. */
-const GRACE_MS = 25 * 60 * 60 * 1000
+/**
+ * How long a password may be due before it's overdue, so that a daily job has time to rotate it.
+ */
+const OVERDUE_GRACE_MS = 25 * 60 * 60 * 1000
 
 /** Computes a family's status from Regions that were already read. */
 export function computeStatus(
   family: FamilyContext,
   allRegions: RegionsByName,
   skip = Skip.NOTHING,
-  seen: ObservationsByRegion = new Map(),
+  observations: ObservationsByRegion = new Map(),
 ): Status {
   const { settings, clock } = family
   const { everyMs = 0 } = settings
@@ -186,13 +189,13 @@ export function computeStatus(
   const desired = desiredGeneration(history)
   const regions = settings.regions.map((name): RegionStatus => {
     const region = included.get(name) ?? null
-    const condition = conditionOf(settings, region, { skip, ...seen.get(name) })
+    const condition = conditionOf(settings, region, { skip, ...observations.get(name) })
     if (skip.lost.includes(name))
-      return { ...unreadRegion(name, null), state: 'lost', condition, secretErrors: [] }
+      return { ...unreadRegionStatus(name, null), state: 'lost', condition, secretErrors: [] }
     if (region === null || region instanceof LockstepError)
-      return { ...unreadRegion(name, region), condition, secretErrors: [] }
+      return { ...unreadRegionStatus(name, region), condition, secretErrors: [] }
     const secretErrors = region.secrets.flatMap(
-      (one) => one.findSetupError(settings, readable) ?? [],
+      (secret) => secret.findSetupError(settings, readable) ?? [],
     )
     return { ...regionStatus(family, region, history), condition, secretErrors }
   })
@@ -213,7 +216,7 @@ export function computeStatus(
       : null,
     passwordSince,
     dueAt: dueAt === null ? null : isoTime(dueAt),
-    isOverdue: dueAt !== null && clock.now() > dueAt + Math.min(GRACE_MS, everyMs / 2),
+    isOverdue: dueAt !== null && clock.now() > dueAt + Math.min(OVERDUE_GRACE_MS, everyMs / 2),
     regions,
     history: historyEntries(readable.map(({ state }) => state.document)),
   }
@@ -227,7 +230,10 @@ function outageStatus(regions: readonly Region[]): OutageStatus | null {
   return { ...attributionOf(outage), lost, answering }
 }
 
-/** Says that a family is failed over, since when and why, and whether a lost Region answers again. */
+/**
+ * Returns the message that a family is failed over, since when and why, and whether a lost Region
+ * answers again.
+ */
 export function describeOutage(family: string, outage: OutageStatus): Message {
   const { at, reason, lost, answering } = outage
   return new Message(
@@ -246,8 +252,8 @@ export function regionsWhere(
 }
 
 /**
- * Returns when the oldest password was stored that applications get, or should get. So a rotation
- * doesn't count before it has reached every Region.
+ * Returns the creation time of the oldest password that applications get, or should get. That way,
+ * a rotation doesn't count until it has reached every Region.
  */
 function oldestInUse(desired: Generation, regions: readonly RegionStatus[]): string {
   const published = regions.flatMap(({ published }) =>
@@ -264,7 +270,8 @@ export function regionStatus(
 ): RecordedStatus {
   const { settings, clock } = family
   const { document } = region.state
-  if (region.state.damage) return unreadRegion(region.name, family.states.damageError(region.state))
+  if (region.state.damage)
+    return unreadRegionStatus(region.name, family.states.damageError(region.state))
   return {
     region: region.name,
     state: regionState(settings, region, history),
@@ -286,7 +293,7 @@ export function isUpToDate({ settings }: FamilyContext, region: Region, history:
   return ['current', 'empty'].includes(regionState(settings, region, history))
 }
 
-function unreadRegion(region: RegionName, error: LockstepError | null): RecordedStatus {
+function unreadRegionStatus(region: RegionName, error: LockstepError | null): RecordedStatus {
   const state = error ? 'unknown' : 'skipped'
   return {
     region,
@@ -315,13 +322,13 @@ function regionState(
   // A failover repairs a Region from its own state alone, so that must name the password too.
   if (desiredGeneration(document)?.id !== desiredGeneration(history)?.id) return 'behind'
   const published = publishedCredentials(settings, region)
-  const running = region.clusters.filter(({ hsms }) => hsms.length > 0)
-  const inPlace = desired.filter(
+  const runningClusters = region.clusters.filter(({ hsms }) => hsms.length > 0)
+  const credentialsInPlace = desired.filter(
     (credential) =>
       includesCredential(published, credential) &&
-      running.every(({ clusterId }) => wasVerified(document, clusterId, credential)),
+      runningClusters.every(({ clusterId }) => wasVerified(document, clusterId, credential)),
   )
-  return hasAllCredentials(settings, inPlace) ? 'current' : 'behind'
+  return hasAllCredentials(settings, credentialsInPlace) ? 'current' : 'behind'
 }
 
 function describePublished(
@@ -347,16 +354,18 @@ function clusterStatus(
   const credentials = credentialsOf(settings, generation)
   const isVerified =
     generation && at && credentials.every((credential) => wasVerified(state, clusterId, credential))
-  const listed = hsmIdsOf([cluster])
+  const hsmIds = hsmIdsOf([cluster])
   const refused = [...settings.users, admin].filter((user) => {
     const record = userRecord(state, clusterId, user)
-    return [...record.refused, record.refusedAsAdmin].some((one) => refusalAppliesTo(one, listed))
+    return [...record.refused, record.refusedAsAdmin].some((refusal) =>
+      refusalAppliesTo(refusal, hsmIds),
+    )
   })
   return {
     clusterId,
     role,
-    hsms: listed,
-    joined: isVerified ? listed.filter((hsmId) => !hsms.includes(hsmId)) : [],
+    hsms: hsmIds,
+    joined: isVerified ? hsmIds.filter((hsmId) => !hsms.includes(hsmId)) : [],
     verified: isVerified
       ? { generation: generationStatus(settings, generation), at, hsms, approvedBy }
       : null,

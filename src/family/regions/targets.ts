@@ -37,7 +37,10 @@ export function changeableClusters(
   return activeClustersWithState(settings, region, utility, skip)
 }
 
-/** Like `changeableClusters`, but leaves out inactive HSMs instead of throwing. */
+/**
+ * Returns a Region's `activeClusters`, each with the Region's state. Unlike `changeableClusters`,
+ * it leaves out inactive HSMs instead of throwing.
+ */
 export function activeClustersWithState(
   { members }: FamilySettings,
   { clusters, state }: Pick<Region, 'clusters' | 'state'>,
@@ -97,6 +100,6 @@ export function startedClusters(
   { members }: FamilySettings,
   clusters: readonly Cluster[],
 ): Cluster[] {
-  const cold = members.filter(({ role }) => role === 'cold').map(({ clusterId }) => clusterId)
-  return clusters.filter(({ clusterId, hsms }) => cold.includes(clusterId) && hsms.length > 0)
+  const coldIds = members.filter(({ role }) => role === 'cold').map(({ clusterId }) => clusterId)
+  return clusters.filter(({ clusterId, hsms }) => coldIds.includes(clusterId) && hsms.length > 0)
 }

@@ -23,9 +23,9 @@ export function adminSecretsOf(
     .filter(({ adminPassword }) => isSecretName(adminPassword))
     .map((scope) => ({ scope, ...parseSecretSource(scope.adminPassword.value) }))
   const bySecret = groupBy(uses, ({ scope, id }) => `${scopeKey(scope)} ${id}`)
-  return [...bySecret.values()].map((sharing) => ({
-    secret: family.secretNamed(sharing[0].id, sharing[0].scope),
-    format: adminFormat(sharing.map(({ key }) => key)),
+  return [...bySecret.values()].map((group) => ({
+    secret: family.secretNamed(group[0].id, group[0].scope),
+    format: adminFormat(group.map(({ key }) => key)),
   }))
 }
 
@@ -47,11 +47,12 @@ const FIRST_LINE = /^.*/
  * Returns the format of an `admin-password` secret: a bare password, a PIN, or JSON. In JSON, only
  * the named keys are updated, because another key may hold the same password for the admin of other
  * clusters.
- * @param named the `#KEY` of each cluster that reads the secret, or undefined if it names no key
+ * @param namedKeys the `#KEY` of each cluster that reads the secret, or undefined if it names no
+ *   key
  */
-function adminFormat(named: readonly (string | undefined)[]): SecretFormat {
-  const keys = named.map((key) => key ?? 'password')
-  const mayBeBare = named.every((key) => key === undefined)
+function adminFormat(namedKeys: readonly (string | undefined)[]): SecretFormat {
+  const keys = namedKeys.map((key) => key ?? 'password')
+  const mayBeBare = namedKeys.every((key) => key === undefined)
   return {
     parse(text, [user], label) {
       const json = parseJsonObject(text.reveal())
@@ -61,7 +62,7 @@ function adminFormat(named: readonly (string | undefined)[]): SecretFormat {
           `${label} isn't a JSON object, so it has no keys`,
         )
       const values = json ? keys.map((key) => json[key]) : (FIRST_LINE.exec(text.reveal()) ?? [])
-      const value = values.find((one) => typeof one === 'string')
+      const value = values.find((candidate) => typeof candidate === 'string')
       if (!user || !value) return null
       const password = new Secret(withoutUserName(value.replace(/^\ufeff/, ''), user))
       if (isValidHsmPassword(password)) return { user, password }

@@ -6,17 +6,18 @@ import { type Generation, type RegionState, userRecord } from '../state/document
 import { generationById } from '../state/history.js'
 
 /**
- * A *slot* is one credential that applications get. It lists the users who can fill it: a single user, or
- * with `alternate` the two users who take turns. With `secret`, each slot has a secret of its own.
+ * An identity with which applications log in, as the list of users who can stand for it: a single
+ * user, or with `alternate` the two users who take turns. Applications get one credential for each
+ * identity. With `secret`, each identity has a secret of its own.
  */
 export type AppIdentity = readonly [HsmUserRef, ...HsmUserRef[]]
 
-/** Returns a family's slots: one for each user, or with `alternate` one for both users. */
+/** Returns a family's identities: one for each user, or with `alternate` one for both users. */
 export function appIdentitiesOf({ users, alternate }: FamilySettings): AppIdentity[] {
   return alternate ? [users] : users.map((user) => [user])
 }
 
-/** Finds the first credential that belongs to one of a slot's users. */
+/** Finds the first credential that belongs to one of an identity's users. */
 export function credentialFor<T extends Pick<Credential, 'user'>>(
   appIdentity: AppIdentity,
   credentials: readonly T[],
@@ -26,7 +27,7 @@ export function credentialFor<T extends Pick<Credential, 'user'>>(
   )
 }
 
-/** Returns the first credential for each slot. A slot without a credential is left out. */
+/** Returns the first credential for each identity. An identity without a credential is left out. */
 export function onePerIdentity(
   settings: FamilySettings,
   credentials: readonly Credential[],
@@ -36,7 +37,7 @@ export function onePerIdentity(
   )
 }
 
-/** Returns the slots for which these credentials have no password. */
+/** Returns the identities for which these credentials have no password. */
 export function identitiesWithoutPassword(
   settings: FamilySettings,
   credentials: readonly Pick<Credential, 'user'>[],
@@ -46,7 +47,7 @@ export function identitiesWithoutPassword(
   )
 }
 
-/** Tells whether these credentials have a password for every slot. */
+/** Tells whether these credentials have a password for every identity. */
 export function hasAllCredentials(
   settings: FamilySettings,
   credentials: readonly Credential[],
@@ -55,8 +56,8 @@ export function hasAllCredentials(
 }
 
 /**
- * Returns a generation's credentials, at most one for each slot. Ignores users that lockstep.yaml
- * doesn't name.
+ * Returns a generation's credentials, at most one for each identity. Ignores users that
+ * lockstep.yaml doesn't name.
  */
 export function credentialsOf(
   settings: FamilySettings,
@@ -91,10 +92,10 @@ export function includesCredential(
   )
 }
 
-/** Tells whether `credentials` includes every credential in `all`. */
+/** Tells whether `credentials` includes every credential in `required`. */
 export function includesCredentials(
   credentials: readonly Credential[],
-  all: readonly Credential[],
+  required: readonly Credential[],
 ): boolean {
-  return all.every((credential) => includesCredential(credentials, credential))
+  return required.every((credential) => includesCredential(credentials, credential))
 }

@@ -64,8 +64,8 @@ export async function readSecret({
 export function secretsOf(family: FamilyContext, region: RegionName): NamedSecret[] {
   const { settings } = family
   if (settings.publishesTo === 'admin-password')
-    return adminSecretsOf(family, region).map((found) => ({
-      ...found,
+    return adminSecretsOf(family, region).map((adminSecret) => ({
+      ...adminSecret,
       appIdentity: [settings.users[0]],
     }))
   const pattern = secretIn(settings, region)
@@ -92,12 +92,12 @@ export class PublishedSecret {
   ) {}
 
   /**
-   * Whether some value, such as `pin`, has a different password from `credential`. An edit by hand can
-   * cause this.
+   * Whether some value, such as `pin`, has a different password from `credential`. An edit by hand
+   * can cause this.
    */
   get isInconsistent(): boolean {
     if (this.#version === null || this.credential === null) return false
-    return !this.#update(this.credential).text.equals(this.#version.text)
+    return !this.#textWith(this.credential).text.equals(this.#version.text)
   }
 
   /**
@@ -133,7 +133,7 @@ export class PublishedSecret {
    * @returns the keys whose values merely contain the old password, and were left as they are
    */
   async put(credential: Credential): Promise<readonly string[]> {
-    const { text, leftovers } = this.#update(credential)
+    const { text, leftovers } = this.#textWith(credential)
     await this.secret.put({ id: randomUUID(), text })
     return leftovers.map((key) => sanitizeUntrusted(key))
   }
@@ -141,11 +141,10 @@ export class PublishedSecret {
   /**
    * Checks that a new password would fully replace the old password, that AWS's rotation wouldn't
    * overwrite it, and that it would reach no other Region of the family.
-   * @param known the Regions that could be read
-   */
-  requirePublishable(settings: FamilySettings, known: readonly RegionSecrets[]): void {
+   * */
+  requirePublishable(settings: FamilySettings, readableRegions: readonly RegionSecrets[]): void {
     this.secret.requireNoAwsRotation(this.description)
-    this.requireNotShared(settings.regions, known)
+    this.requireNotShared(settings.regions, readableRegions)
     this.requireNoLeftovers()
   }
 
@@ -165,7 +164,9 @@ export class PublishedSecret {
    */
   requireNoLeftovers(): void {
     if (this.credential === null || this.format !== APPLICATION_FORMAT) return
-    const keys = this.#update(this.credential).leftovers.map((key) => `"${sanitizeUntrusted(key)}"`)
+    const keys = this.#textWith(this.credential).leftovers.map(
+      (key) => `"${sanitizeUntrusted(key)}"`,
+    )
     if (keys.length === 0) return
     throw new LockstepError(
       'SECRET_UNUSABLE',
@@ -177,14 +178,17 @@ export class PublishedSecret {
     )
   }
 
-  /** Returns the first reason why the family isn't ready with this secret, whatever its value is. */
+  /**
+   * Returns the first error in how the secret is set up, or null: AWS rotates it, Regions share it,
+   * or its replication doesn't work. The secret's value doesn't matter here.
+   */
   findSetupError(
     { regions }: FamilySettings,
-    known: readonly RegionSecrets[],
+    readableRegions: readonly RegionSecrets[],
   ): LockstepError | null {
     try {
       this.secret.requireNoAwsRotation(this.description)
-      this.requireNotShared(regions, known)
+      this.requireNotShared(regions, readableRegions)
       this.secret.requireWorkingReplicas(this.description)
       return null
     } catch (error) {
@@ -200,25 +204,26 @@ export class PublishedSecret {
    * @throws {LockstepError} `SECRET_UNUSABLE` if the secret is a replica, or has a replica in one
    *   of the family's Regions
    */
-  requireNotShared(regions: readonly RegionName[], known: readonly RegionSecrets[]): void {
+  requireNotShared(
+    regions: readonly RegionName[],
+    readableRegions: readonly RegionSecrets[],
+  ): void {
     const { secret } = this
     const { primaryRegion, replicas } = this.description
     // A primary secret may still list a replica that has since become independent. So trust what
     // the replica's own Region says.
-    const independent = known.filter(({ secrets }) =>
-      secrets.some(
-        (other) => other.secret.name === secret.name && !other.description.primaryRegion,
-      ),
+    const independentRegions = readableRegions.filter(({ secrets }) =>
+      secrets.some((peer) => peer.secret.name === secret.name && !peer.description.primaryRegion),
     )
-    const sharing = regions
+    const sharingRegions = regions
       .filter((name) => replicas.some(({ region }) => region === name))
-      .filter((name) => !independent.some((region) => region.name === name))
-    if (primaryRegion === null && sharing.length === 0) return
+      .filter((name) => !independentRegions.some((region) => region.name === name))
+    if (primaryRegion === null && sharingRegions.length === 0) return
 
     const fact = primaryRegion
       ? `is a replica of the one in ${primaryRegion}`
-      : `is replicated to ${formatList(sharing)}`
-    const toPromote = primaryRegion ? [secret.scope.region] : sharing
+      : `is replicated to ${formatList(sharingRegions)}`
+    const toPromote = primaryRegion ? [secret.scope.region] : sharingRegions
     throw new LockstepError(
       'SECRET_UNUSABLE',
       new Message(
@@ -237,14 +242,15 @@ export class PublishedSecret {
    * are none.
    */
   outsideReplicas({ regions }: FamilySettings): OutsideReplicas | null {
-    const outside = this.description.replicas
+    const outsideRegions = this.description.replicas
       .map(({ region }) => region)
       .filter((region) => !regions.includes(region as RegionName))
-    if (outside.length === 0) return null
-    return { label: this.secret.label, regions: outside }
+    if (outsideRegions.length === 0) return null
+    return { label: this.secret.label, regions: outsideRegions }
   }
 
-  #update(next: Credential): ReturnType<SecretFormat['update']> {
+  /** Returns the text that the secret would have with this credential. Writes nothing. */
+  #textWith(next: Credential): ReturnType<SecretFormat['update']> {
     return this.format.update(this.#version?.text ?? null, {
       users: this.appIdentity,
       old: this.credential,

@@ -1,4 +1,5 @@
-// Reads and replaces the credential in an application's secret, and leaves the rest of its text alone.
+// Reads and replaces the credential in an application's secret, and leaves the rest of its text
+// alone.
 
 import { type JSONPath, visit } from 'jsonc-parser'
 import { groupBy } from '../../core/collections.js'
@@ -15,13 +16,16 @@ import { encodingsOf, percentEncode, rememberPassword } from '../../core/text/re
 import { Secret } from '../../core/text/secret.js'
 import { tryOrNull } from '../../core/try-or-null.js'
 
-/** A secret has a credential, so it's probably in use, and no advice may lead to emptying it. */
+/**
+ * The error for an unusable secret that does have a credential. Applications probably read it, so
+ * no remedy may suggest emptying it.
+ */
 export class SecretInUseError extends LockstepError {}
 
 /** Keys that mean a user, such as `username`, `db_user` or `cuName`. */
 const USER_KEY = /(user|login|(^|[_.-])cu)[_.-]?(name|id)?$/i
 /** Keys that can only mean the HSM's user or PIN, never another system's. */
-const OWN_KEY = /^((cloud)?hsm|crypto|cu)?[_.-]?(pin|user[_-]?(name)?|cu[_-]?name)$/i
+const HSM_ONLY_KEY = /^((cloud)?hsm|crypto|cu)?[_.-]?(pin|user[_-]?(name)?|cu[_-]?name)$/i
 const PASSWORD_KEY = /(pass(word)?|pwd)$/i
 const PIN_KEY = /pin$|^(hsm_)?password$/i
 
@@ -49,7 +53,7 @@ export const APPLICATION_FORMAT: SecretFormat = { parse: parseSecretText, update
  * One value of a secret, with its position in the text. A nested value has a dotted key, such as
  * `hsm.pin`.
  */
-interface Value {
+interface SecretField {
   readonly offset: number
   readonly length: number
   readonly key: string
@@ -57,8 +61,8 @@ interface Value {
 }
 
 /**
- * A change from one credential to another. `users` lists the users that the secret may name, and `old`
- * is null if the secret is empty.
+ * A change from one credential to another. `users` lists the users that the secret may name, and
+ * `old` is null if the secret is empty.
  */
 interface CredentialChange {
   readonly users: readonly HsmUserRef[]
@@ -68,11 +72,18 @@ interface CredentialChange {
 
 type Replacement = CredentialChange & { readonly old: Credential }
 
-/** A secret's user names and passwords, by the `prefixOf` their keys. The first of each counts. */
-type Siblings = Record<'names' | 'passwords', ReadonlyMap<string, readonly [Value, ...Value[]]>>
+/**
+ * A secret's user names and passwords, grouped by the `prefixOf` their keys. Only the first value
+ * of each group is used.
+ */
+type Siblings = Record<
+  'names' | 'passwords',
+  ReadonlyMap<string, readonly [SecretField, ...SecretField[]]>
+>
 
 /**
- * Reads the credential that a secret gives to applications: its username and password, or else its PIN.
+ * Reads the credential that a secret gives to applications: its username and password, or else its
+ * PIN.
  * @param label the secret's name in errors, which never quote its text
  * @returns null if the secret is empty
  * @throws {LockstepError} `SECRET_UNUSABLE`
@@ -92,19 +103,20 @@ export function parseSecretText(
   const values = valuesOf(text.reveal(), label)
   rememberPasswords(values)
   const pairs = findPairs(values)
-  const logins = [...pairs, ...findPins(values)]
-  const found = logins.find(({ name }) => userNamed(name))
-  const user = found && userNamed(found.name)
+  const credentials = [...pairs, ...findPins(values)]
+  const credential = credentials.find(({ name }) => userNamed(name))
+  const user = credential && userNamed(credential.name)
   // If the secret has HSM_USER and HSM_PASSWORD, its `username` may be a database's user. So once a
   // pair of keys has matched, the other credential keys needn't name one of `users`.
-  const exempt: string[] = found && pairs.includes(found) ? CREDENTIAL_KEYS.flat() : []
-  const own = values.filter(({ key }) => OWN_KEY.test(key) && !exempt.includes(key))
-  const stated = own.flatMap((value) =>
+  const exemptKeys: string[] =
+    credential && pairs.includes(credential) ? CREDENTIAL_KEYS.flat() : []
+  const hsmValues = values.filter(({ key }) => HSM_ONLY_KEY.test(key) && !exemptKeys.includes(key))
+  const statedNames = hsmValues.flatMap((value) =>
     USER_KEY.test(value.key) ? value.text : findPins([value]).map(({ name }) => name),
   )
-  if (user === undefined || found === undefined || !stated.every(userNamed))
-    throw noLoginError(label, users[0]?.name, logins.length > 0)
-  const password = new Secret(withoutUserName(found.password, user))
+  if (user === undefined || credential === undefined || !statedNames.every(userNamed))
+    throw noCredentialError(label, users[0]?.name, credentials.length > 0)
+  const password = new Secret(withoutUserName(credential.password, user))
   // If the secret has two passwords for the user, one may be outdated or belong to another system.
   // Only a person can tell which is right.
   const isAmbiguous = pairs.some(
@@ -143,9 +155,10 @@ export function updateSecretText(
   let end = 0
   const leftovers: string[] = []
   for (const value of values) {
-    const whole = replaceName(value, siblings, change) ?? replacePassword(value, siblings, change)
+    const replacement =
+      replaceName(value, siblings, change) ?? replacePassword(value, siblings, change)
     const { updated, rest } =
-      whole === null ? replacePins(value, change) : { updated: whole, rest: '' }
+      replacement === null ? replacePins(value, change) : { updated: replacement, rest: '' }
     if (updated !== value.text) {
       result +=
         text.reveal().slice(end, value.offset) + (isJson ? JSON.stringify(updated) : updated)
@@ -168,9 +181,9 @@ export function parseJsonObject(text: string): Record<string, unknown> | null {
  * value with the key `pin`.
  * @throws {LockstepError} `SECRET_UNUSABLE` if a key is too long
  */
-function valuesOf(text: string, label: string): Value[] {
+function valuesOf(text: string, label: string): SecretField[] {
   if (parseJsonObject(text) === null) return [{ key: 'pin', text, offset: 0, length: text.length }]
-  const values: Value[] = []
+  const values: SecretField[] = []
   function keyOf(path: JSONPath): string {
     const key = path.join('.')
     if (key.length <= MAX_KEY_LENGTH) return key
@@ -190,20 +203,25 @@ function valuesOf(text: string, label: string): Value[] {
   return values
 }
 
-/** Has other systems' passwords masked too, since an error of AWS may quote the whole secret. */
-function rememberPasswords(values: readonly Value[]): void {
+/**
+ * Registers every password in a secret for masking, even another system's, since an error from AWS
+ * may quote the whole secret.
+ */
+function rememberPasswords(values: readonly SecretField[]): void {
   for (const { key, text } of values)
     if (PASSWORD_KEY.test(key) || PIN_KEY.test(key)) rememberPassword(text)
 }
 
-function findPairs(values: readonly Value[]): { name: string; password: string }[] {
+/** Returns the credentials that a secret has as two keys, such as `username` and `password`. */
+function findPairs(values: readonly SecretField[]): { name: string; password: string }[] {
   return CREDENTIAL_KEYS.flatMap((keys) => {
-    const [name, password] = keys.map((key) => values.findLast((one) => one.key === key)?.text)
+    const [name, password] = keys.map((key) => values.findLast((value) => value.key === key)?.text)
     return name === undefined || password === undefined ? [] : { name, password }
   })
 }
 
-function findPins(values: readonly Value[]): { name: string; password: string }[] {
+/** Returns the credentials that a secret has as a PIN, by itself or in a PKCS #11 URI. */
+function findPins(values: readonly SecretField[]): { name: string; password: string }[] {
   return values.flatMap(({ key, text }) => {
     const [, uriName, , encoded = ''] = [...text.matchAll(PIN_IN_URI)][0] ?? []
     if (uriName)
@@ -214,7 +232,11 @@ function findPins(values: readonly Value[]): { name: string; password: string }[
 }
 
 /** Returns the new user's name if this value names the old user, and otherwise null. */
-function replaceName(value: Value, { passwords }: Siblings, change: Replacement): string | null {
+function replaceName(
+  value: SecretField,
+  { passwords }: Siblings,
+  change: Replacement,
+): string | null {
   const { key, text } = value
   const { old, next } = change
   if (!USER_KEY.test(key)) return null
@@ -222,18 +244,22 @@ function replaceName(value: Value, { passwords }: Siblings, change: Replacement)
   // another system's user who happens to have the same name.
   const password = passwords.get(prefixOf(key))?.[0].text ?? old.password.reveal()
   const isOld = sameName(text, old.user.name) && password.endsWith(old.password.reveal())
-  return (OWN_KEY.test(key) ? isOurs(text, change) : isOld) ? nameFor(text, next) : null
+  return (HSM_ONLY_KEY.test(key) ? isFamilyUser(text, change) : isOld) ? nameFor(text, next) : null
 }
 
 /** Returns the new password if this value is the user's password, and otherwise null. */
-function replacePassword(value: Value, { names }: Siblings, change: Replacement): string | null {
+function replacePassword(
+  value: SecretField,
+  { names }: Siblings,
+  change: Replacement,
+): string | null {
   const { key, text } = value
   const owner = PASSWORD_KEY.test(key) ? names.get(prefixOf(key))?.[0].text : undefined
-  if (owner !== undefined && !isOurs(owner, change)) return null
+  if (owner !== undefined && !isFamilyUser(owner, change)) return null
   // A `password` or `HSM_PASSWORD` that is paired with our user's name is replaced even if another
   // tool has changed it. If it's written as a PIN, `replacePins` handles it instead.
   const isPair =
-    owner !== undefined && PIN_KEY.test(key) && !isOurs(text.replace(/:.*/s, ''), change)
+    owner !== undefined && PIN_KEY.test(key) && !isFamilyUser(text.replace(/:.*/s, ''), change)
   return isPair || text === change.old.password.reveal() ? change.next.password.reveal() : null
 }
 
@@ -244,7 +270,7 @@ function replacePassword(value: Value, { names }: Siblings, change: Replacement)
  * In a URI, we have to guess where an outdated PIN ends. It may be only partly replaced if its
  * password contains `&`, `;` or a space, or begins with the current password.
  */
-function replacePins(value: Value, change: Replacement): { updated: string; rest: string } {
+function replacePins(value: SecretField, change: Replacement): { updated: string; rest: string } {
   const { old, next } = change
   const { key, text } = value
   const isUri = text.includes('pin-value=')
@@ -255,14 +281,17 @@ function replacePins(value: Value, change: Replacement): { updated: string; rest
   if (isUri && !hasOldPin) pattern = PIN_IN_URI
   if (!isUri && PIN_KEY.test(key)) pattern = WHOLE_PIN
 
-  const updated = text.replace(pattern, (pin, name, colon, found) => {
-    if (!isOurs(name, change)) return pin
+  const updated = text.replace(pattern, (pin, name, colon, pinPassword) => {
+    if (!isFamilyUser(name, change)) return pin
     const password = next.password.reveal()
-    const isRight = new RegExp(`^${patternOf(next.password)}$`).test(found)
+    const isUpToDate = new RegExp(`^${patternOf(next.password)}$`).test(pinPassword)
     const encoded = isUri ? percentEncode(password) : password
-    return nameFor(name, next) + colon + (isRight ? found : encoded)
+    return nameFor(name, next) + colon + (isUpToDate ? pinPassword : encoded)
   })
-  return { updated, rest: text.replace(pattern, (pin, name) => (isOurs(name, change) ? '' : pin)) }
+  return {
+    updated,
+    rest: text.replace(pattern, (pin, name) => (isFamilyUser(name, change) ? '' : pin)),
+  }
 }
 
 function containsPassword(text: string, password: Secret): boolean {
@@ -283,7 +312,7 @@ function patternOf(password: Secret): string {
   })
 }
 
-function siblingsAmong(values: readonly Value[]): Siblings {
+function siblingsAmong(values: readonly SecretField[]): Siblings {
   function byPrefix(kind: RegExp): Siblings['names'] {
     return groupBy(
       values.filter(({ key }) => kind.test(key)),
@@ -293,23 +322,25 @@ function siblingsAmong(values: readonly Value[]): Siblings {
   return { names: byPrefix(USER_KEY), passwords: byPrefix(PASSWORD_KEY) }
 }
 
-/** Returns what the two keys of a credential share. For example, `db_user` pairs with `db_password`. */
+/**
+ * Returns what the two keys of a credential share. For example, `db_user` pairs with `db_password`.
+ */
 function prefixOf(key: string): string {
   return key.replace(PASSWORD_KEY, '').replace(/user[_-]?(name)?$/i, '')
 }
 
-function isOurs(name: string, { users }: CredentialChange): boolean {
+function isFamilyUser(name: string, { users }: CredentialChange): boolean {
   return users.some((user) => sameName(user.name, name))
 }
 
 /**
  * Returns the user name to write. If the user doesn't change, keeps the secret's capitalization.
  */
-function nameFor(written: string, { user }: Credential): string {
-  return sameName(written, user.name) ? written : user.name
+function nameFor(currentName: string, { user }: Credential): string {
+  return sameName(currentName, user.name) ? currentName : user.name
 }
 
-function noLoginError(
+function noCredentialError(
   label: string,
   name: string | undefined,
   hasCredential: boolean,

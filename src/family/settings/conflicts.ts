@@ -20,11 +20,11 @@ interface Conflict {
  * One use of a secret, a folder or an HSM user by a key of lockstep.yaml. A resource that lockstep
  * changes must not be used for anything else.
  */
-interface Use {
+interface ResourceUse {
   readonly key: keyof FamilyEntry
   /** The resource's name as shown in errors. Equal names mean the same resource. */
   readonly resource: string
-  /** Uses with the same key and group may share the resource. Without a group, none may. */
+  /** A name that lets uses by the same key share the resource. Without it, none may. */
   readonly group?: string
   /**
    * For a secret, the AWS account of its role, or else its profile. Secrets in different accounts,
@@ -39,7 +39,7 @@ const SHARING_RULE =
 /** Finds the first conflict within a family, or between it and the file's other families. */
 export function findConflict(
   family: FamilySettings,
-  all: readonly FamilySettings[],
+  families: readonly FamilySettings[],
 ): Conflict | null {
   return (
     findContradiction(family) ??
@@ -47,7 +47,7 @@ export function findConflict(
     findHookMistake(family) ??
     findStageMistake(family) ??
     findAdminContradiction(family) ??
-    findCollision(family, all)
+    findCollision(family, families)
   )
 }
 
@@ -82,8 +82,8 @@ function findContradiction(family: FamilySettings): Conflict | null {
 function findSecretMistake(family: FamilySettings): Conflict | null {
   const { members, users, alternate, secret } = family
   const key = 'secret'
-  const own = localSettingsOf(family).map((local) => local.secret)
-  const names = [secret, ...own].flatMap((name) => name ?? [])
+  const localSecrets = localSettingsOf(family).map((local) => local.secret)
+  const names = [secret, ...localSecrets].flatMap((name) => name ?? [])
   if (alternate && names.some((name) => name.includes('{user}')))
     return {
       key,
@@ -94,7 +94,7 @@ function findSecretMistake(family: FamilySettings): Conflict | null {
   for (const member of members) {
     if (names.length > 0 && member.secret === undefined)
       return { key, message: `secret is missing for ${member.clusterId}` }
-    if (members.some((other) => other.region === member.region && other.secret !== member.secret))
+    if (members.some((peer) => peer.region === member.region && peer.secret !== member.secret))
       return { key, message: `the clusters in ${member.region} must have the same secret` }
   }
   return null
@@ -122,11 +122,14 @@ function findHookMistake({ hooks }: FamilySettings): Conflict | null {
 }
 
 function findStageMistake({ name, regions, stages = [] }: FamilySettings): Conflict | null {
-  const named = stages.flat()
-  const stray = named.find((region) => !regions.includes(region))
-  if (stray)
-    return { key: 'stages', message: `stages lists ${stray}, which isn't a Region of ${name}` }
-  const repeated = named.find((region, index) => named.indexOf(region) !== index)
+  const stagedRegions = stages.flat()
+  const unknownRegion = stagedRegions.find((region) => !regions.includes(region))
+  if (unknownRegion)
+    return {
+      key: 'stages',
+      message: `stages lists ${unknownRegion}, which isn't a Region of ${name}`,
+    }
+  const repeated = stagedRegions.find((region, index) => stagedRegions.indexOf(region) !== index)
   return repeated ? { key: 'stages', message: `stages lists ${repeated} twice` } : null
 }
 
@@ -144,41 +147,49 @@ function findAdminContradiction(family: FamilySettings): Conflict | null {
   return null
 }
 
-function findCollision(family: FamilySettings, all: readonly FamilySettings[]): Conflict | null {
+/** Finds a resource that a family uses, and that it or another family uses for something else. */
+function findCollision(
+  family: FamilySettings,
+  families: readonly FamilySettings[],
+): Conflict | null {
   const ownUses = listUses(family)
-  for (const other of all) {
-    for (const use of other === family ? ownUses : listUses(other)) {
-      const own = ownUses.find((candidate) => collide(candidate, use))
-      if (own) return describeCollision(own, use, other === family ? null : other)
+  for (const otherFamily of families) {
+    for (const use of otherFamily === family ? ownUses : listUses(otherFamily)) {
+      const ownUse = ownUses.find((candidate) => collide(candidate, use))
+      if (ownUse) return describeCollision(ownUse, use, otherFamily === family ? null : otherFamily)
     }
   }
   return null
 }
 
-function describeCollision(own: Use, use: Use, other: FamilySettings | null): Conflict {
-  const otherKey = other ? `${use.key} of family ${other.name}` : use.key
-  const rule = own.group && own.key === use.key ? SHARING_RULE : ''
+function describeCollision(
+  ownUse: ResourceUse,
+  use: ResourceUse,
+  otherFamily: FamilySettings | null,
+): Conflict {
+  const otherKey = otherFamily ? `${use.key} of family ${otherFamily.name}` : use.key
+  const rule = ownUse.group && ownUse.key === use.key ? SHARING_RULE : ''
   return {
-    key: own.key,
-    message: new Message(`${own.key} and ${otherKey} can't share ${own.resource}`, rule),
+    key: ownUse.key,
+    message: new Message(`${ownUse.key} and ${otherKey} can't share ${ownUse.resource}`, rule),
   }
 }
 
-function collide(a: Use, b: Use): boolean {
+function collide(a: ResourceUse, b: ResourceUse): boolean {
   if (a === b || a.resource !== b.resource) return false
   const mayShare = a.group !== undefined && a.group === b.group && a.key === b.key
   const mayBeOneAccount = !a.account || !b.account || a.account === b.account
   return mayBeOneAccount && !mayShare
 }
 
-function listUses(family: FamilySettings): Use[] {
+function listUses(family: FamilySettings): ResourceUse[] {
   return [...listRegionUses(family), ...listClusterUses(family)]
 }
 
-function listRegionUses(family: FamilySettings): Use[] {
+function listRegionUses(family: FamilySettings): ResourceUse[] {
   const { state, users, adminState } = family
   const group = adminGroup(family)
-  const uses: Use[] = []
+  const uses: ResourceUse[] = []
   if (state.kind === 'file') uses.push({ key: 'state', resource: state.value })
   if (adminState?.kind === 'file')
     uses.push({ key: 'admin-state', resource: adminState.value, group })
@@ -203,10 +214,10 @@ function listRegionUses(family: FamilySettings): Use[] {
   return uses
 }
 
-function listClusterUses(family: FamilySettings): Use[] {
+function listClusterUses(family: FamilySettings): ResourceUse[] {
   const { users, secondAdmin } = family
   const group = adminGroup(family)
-  const uses: Use[] = []
+  const uses: ResourceUse[] = []
   for (const { clusterId, region, admin, adminPassword, ...identity } of family.members) {
     for (const { name } of users) {
       uses.push({ key: 'users', resource: `${name.toLowerCase()} on ${clusterId}` })

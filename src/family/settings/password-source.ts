@@ -38,7 +38,7 @@ export interface PasswordSpec {
   readonly label: string
   /** The password's owner. If the source names a user too, it must be this user. */
   readonly user?: HsmUserRef
-  /** A new password is asked for twice, and has stricter rules. */
+  /** Whether it's a new password, which is asked for twice and has stricter rules. */
   readonly isNew?: boolean
   /** Whether an empty answer is accepted and returned. */
   readonly mayBeEmpty?: boolean
@@ -56,6 +56,7 @@ export const PASSWORD_SOURCE_PATTERN =
 /** The forms of a source, as errors list them. */
 export const SOURCE_FORMS = 'prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME[#KEY]'
 
+/** The source `prompt`, which asks a person in the terminal. */
 export const PROMPT_SOURCE: PasswordSource = { kind: 'prompt', value: '' }
 
 /** The environment variables that `hideFromChildren` has removed, with their values. */
@@ -169,7 +170,7 @@ export async function readPassword(
     // This user's own name was removed above, so a remaining `NAME:` means another user's PIN.
     // Admins are exempt, because an admin's old password may contain a colon.
     if (source.kind === 'secretsmanager' && user?.type === 'CU' && /^\w+:/.test(password.reveal()))
-      throw unreadable(options, "the secret has another user's PIN")
+      throw unreadableError(options, "the secret has another user's PIN")
     if (isNew) requireValidNewPassword(password, label)
     else requireValidHsmPassword(password, label)
     return password
@@ -186,7 +187,7 @@ export async function readSource(
   options: ReadPasswordOptions,
 ): Promise<Secret> {
   const text = (await READERS[source.kind](source, options)).replaceAll('\r\n', '\n')
-  if (firstLine(text) === '' && !options.mayBeEmpty) throw unreadable(options, "it's empty")
+  if (firstLine(text) === '' && !options.mayBeEmpty) throw unreadableError(options, "it's empty")
   return new Secret(text)
 }
 
@@ -209,8 +210,12 @@ function readVariable({ value: name }: PasswordSource, options: ReadPasswordOpti
   if (typeof text === 'string') return text
   // If a person wrote `env:$NAME`, the shell has replaced the name with the password. So show the
   // name only if it looks like a variable's name.
-  const shown = /^[A-Z_]+\d?$/.test(name) ? name : 'its variable'
-  throw unreadable(options, `${shown} isn't set`, 'Export the variable, and name it without a $.')
+  const displayName = /^[A-Z_]+\d?$/.test(name) ? name : 'its variable'
+  throw unreadableError(
+    options,
+    `${displayName} isn't set`,
+    'Export the variable, and name it without a $.',
+  )
 }
 
 async function readPasswordFile(
@@ -218,17 +223,17 @@ async function readPasswordFile(
   options: ReadPasswordOptions,
 ): Promise<string> {
   const text = await readText(path).catch((error: LockstepError) => {
-    throw unreadable(options, error.text.headline)
+    throw unreadableError(options, error.text.headline)
   })
   // The check fails for a pipe, which has no real path. That needs no warning.
-  if (await isExposed(path).catch(() => false)) {
+  if (await isReadableByOthers(path).catch(() => false)) {
     const message = `Other accounts can read ${options.label}. Run chmod 600 ${shellQuote(path)}`
     options.io.report({ type: 'warning', message })
   }
   return text
 }
 
-async function isExposed(file: string): Promise<boolean> {
+async function isReadableByOthers(file: string): Promise<boolean> {
   for (let folder = dirname(await realpath(file)); folder !== '/'; folder = dirname(folder)) {
     if (!othersMay('enter', await stat(folder))) return false
   }
@@ -245,7 +250,7 @@ async function readCommand(
   throwIfInterrupted(signal)
   if (error === null) return decodeText(output) ?? ''
   const remedy = 'Its output may have a password, so run it yourself to see why.'
-  throw unreadable(options, `the command ${error}`, remedy)
+  throw unreadableError(options, `the command ${error}`, remedy)
 }
 
 async function readFromSecretsManager(
@@ -259,25 +264,25 @@ async function readFromSecretsManager(
       options.init && parseArn(id) === null
         ? { instruction: "Store the admin's password there:", command: options.init }
         : 'Create or replicate the secret there, so that the Region needs no other.'
-    throw unreadable(options, `${id} is missing or empty in ${region}`, remedy)
+    throw unreadableError(options, `${id} is missing or empty in ${region}`, remedy)
   }
   const text = version.text.reveal().replace(/^\ufeff/, '')
   const json = /^\s*\{/.test(text) ? (parseJson(text) as Record<string, unknown> | null) : null
   if (json === null && key === undefined) return text
   const passwordKey = key ?? 'password'
-  const found = json?.[passwordKey]
-  if (typeof found !== 'string') {
+  const password = json?.[passwordKey]
+  if (typeof password !== 'string') {
     const remedy = `Name the key as in secretsmanager:${id}#KEY.`
-    throw unreadable(options, `${id} in ${region} has no key "${passwordKey}"`, remedy)
+    throw unreadableError(options, `${id} in ${region} has no key "${passwordKey}"`, remedy)
   }
   const [nameKey = ''] = CREDENTIAL_KEYS.find((keys) => keys[1] === passwordKey) ?? []
   const name = json?.[nameKey] ?? (nameKey === 'username' ? json?.['user'] : null)
   if (options.user && typeof name === 'string' && !sameName(userName(name), options.user.name))
-    throw unreadable(options, `${id} in ${region} names another user`)
-  return found
+    throw unreadableError(options, `${id} in ${region} names another user`)
+  return password
 }
 
-function unreadable(
+function unreadableError(
   { label }: ReadPasswordOptions,
   reason: string,
   remedy?: string | Step,

@@ -13,7 +13,7 @@ import type {
 } from './settings.js'
 
 /** The name that replaces `{family}`, and the folder that paths are relative to. */
-interface Scope {
+interface ResolveContext {
   readonly name: string
   readonly folder: string
 }
@@ -25,8 +25,8 @@ interface Scope {
  */
 export function resolveSettings(name: string, entry: FamilyEntry, file: string): FamilySettings {
   const folder = dirname(file)
-  const scope = { name, folder }
-  const { members, backupRegions } = toLocalSettings(entry, scope, file)
+  const context = { name, folder }
+  const { members, backupRegions } = toLocalSettings(entry, context, file)
   return {
     name,
     file,
@@ -35,27 +35,27 @@ export function resolveSettings(name: string, entry: FamilyEntry, file: string):
     regions: [...new Set([...members, ...backupRegions].map(({ region }) => region))],
     // The casts are safe: the schema rejects an empty `users`, and any other kind of state.
     users: entry.users as [...FamilySettings['users']],
-    state: toSource(entry.state, scope) as StateLocation,
+    state: toSource(entry.state, context) as StateLocation,
     stateName: 'state',
     publishesTo: 'secret',
     repairedBy: 'repair',
     secondAdmin: entry['second-admin'],
     adminState: entry['admin-state']
-      ? (toSource(entry['admin-state'], scope) as StateLocation)
+      ? (toSource(entry['admin-state'], context) as StateLocation)
       : undefined,
-    stateKey: toSource(entry['state-key'], scope),
+    stateKey: toSource(entry['state-key'], context),
     alternate: entry.alternate,
     secret: entry.secret?.replaceAll('{family}', name) ?? members[0].secret,
     hooks: { 'before-change': entry['before-change'], 'after-change': entry['after-change'] },
     stages: entry.stages,
     everyMs: entry.every,
-    notify: entry.notify?.map((text) => toReceiver(text, scope)),
+    notify: entry.notify?.map((text) => toReceiver(text, context)),
     bakeTimeMs: entry['bake-time'],
     hookTimeoutMs: entry['hook-timeout'],
     waitForLogoutMs: entry['wait-for-logout'],
     signers: {
-      approvers: toSigners(entry.approvers, scope),
-      adminMfa: toSigners(entry['admin-mfa'], scope),
+      approvers: toSigners(entry.approvers, context),
+      adminMfa: toSigners(entry['admin-mfa'], context),
     },
     responseTimeoutMs: entry['response-timeout'],
     searchRegions: entry['search-regions'],
@@ -67,49 +67,52 @@ export function resolveSettings(name: string, entry: FamilyEntry, file: string):
 
 function toLocalSettings(
   entry: FamilyEntry,
-  scope: Scope,
+  context: ResolveContext,
   file: string,
 ): Pick<FamilySettings, 'members' | 'backupRegions'> {
   // Clusters that inherit `admin-password` all get this same object, which is how `AdminPasswords`
   // knows that one prompt covers them all.
-  const ofFamily = { admin: entry.admin, adminPassword: toSource(entry['admin-password'], scope) }
+  const familyAdmin = {
+    admin: entry.admin,
+    adminPassword: toSource(entry['admin-password'], context),
+  }
 
-  function inherit(own: LocalEntry, admins: typeof ofFamily): Omit<LocalSettings, 'region'> {
-    const profile = own.profile ?? entry.profile
-    const password = own['admin-password']
+  function inherit(local: LocalEntry, defaults: typeof familyAdmin): Omit<LocalSettings, 'region'> {
+    const profile = local.profile ?? entry.profile
+    const password = local['admin-password']
     return {
       profile,
       profileFile: profile && file,
-      roleArn: own['role-arn'] ?? entry['role-arn'],
-      admin: own.admin ?? admins.admin,
-      adminPassword: password ? toSource(password, scope) : admins.adminPassword,
-      secret: (own.secret ?? entry.secret)?.replaceAll('{family}', scope.name),
+      roleArn: local['role-arn'] ?? entry['role-arn'],
+      admin: local.admin ?? defaults.admin,
+      adminPassword: password ? toSource(password, context) : defaults.adminPassword,
+      secret: (local.secret ?? entry.secret)?.replaceAll('{family}', context.name),
     }
   }
 
-  function toMember(own: ClusterEntry, role: ClusterSettings['role']): ClusterSettings {
-    return { ...own.cluster, role, ...inherit(own, ofFamily) }
+  function toMember(local: ClusterEntry, role: ClusterSettings['role']): ClusterSettings {
+    return { ...local.cluster, role, ...inherit(local, familyAdmin) }
   }
 
   const source = toMember(entry.source, 'source')
   const members: FamilySettings['members'] = [
     source,
-    ...entry.destinations.map((own) => toMember(own, 'destination')),
-    ...entry.cold.filter((own) => 'cluster' in own).map((own) => toMember(own, 'cold')),
+    ...entry.destinations.map((local) => toMember(local, 'destination')),
+    ...entry.cold.filter((local) => 'cluster' in local).map((local) => toMember(local, 'cold')),
   ]
   // A cluster that is started from a copied backup has the source's admin.
   const backupRegions = entry.cold
-    .filter((own) => 'region' in own)
+    .filter((local) => 'region' in local)
     .filter(({ region }) => !members.some((member) => member.region === region))
-    .map((own) => ({ region: own.region, ...inherit(own, source) }))
+    .map((local) => ({ region: local.region, ...inherit(local, source) }))
   return { members, backupRegions }
 }
 
-function toSource(text: string, { name, folder }: Scope): PasswordSource {
+function toSource(text: string, { name, folder }: ResolveContext): PasswordSource {
   return parsePasswordSource(text.replaceAll('{family}', name), folder)
 }
 
-function toSigners(entries: FamilyEntry['approvers'], { name, folder }: Scope): Signer[] {
+function toSigners(entries: FamilyEntry['approvers'], { name, folder }: ResolveContext): Signer[] {
   return Object.entries(entries ?? {}).map(([admin, { 'public-key': key, signer }]) => {
     const { kind, value } = splitKind<Signer['kind']>(signer.replaceAll('{family}', name))
     return {
@@ -121,8 +124,8 @@ function toSigners(entries: FamilyEntry['approvers'], { name, folder }: Scope): 
   })
 }
 
-function toReceiver(text: string, scope: Scope): Receiver {
-  const { kind, value } = splitKind<Receiver['kind']>(text.replaceAll('{family}', scope.name))
+function toReceiver(text: string, context: ResolveContext): Receiver {
+  const { kind, value } = splitKind<Receiver['kind']>(text.replaceAll('{family}', context.name))
   const hasSource = kind === 'webhook' && !value.startsWith('http')
-  return { kind, value, urlSource: hasSource ? toSource(value, scope) : undefined }
+  return { kind, value, urlSource: hasSource ? toSource(value, context) : undefined }
 }

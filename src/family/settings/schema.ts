@@ -16,27 +16,33 @@ import { PASSWORD_SOURCE_PATTERN, SOURCE_FORMS } from './password-source.js'
 const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 const CLUSTER_FORM = 'REGION/CLUSTER-ID, as lockstep clusters list shows it'
 
-const text = matching(/^[^\0]+$/, 'text')
-const region = parsed((name) => (isRegionName(name) ? name : null), 'a Region, such as eu-west-1')
-const location = parsed(parseLocation, CLUSTER_FORM)
-const admin = parsed(parseAdmin, "an admin's name")
-const passwordSource = matching(PASSWORD_SOURCE_PATTERN, SOURCE_FORMS)
-const state = matching(
+const text = stringMatching(/^[^\0]+$/, 'text')
+const region = parsedString(
+  (name) => (isRegionName(name) ? name : null),
+  'a Region, such as eu-west-1',
+)
+const location = parsedString(parseLocation, CLUSTER_FORM)
+const admin = parsedString(parseAdmin, "an admin's name")
+const passwordSource = stringMatching(PASSWORD_SOURCE_PATTERN, SOURCE_FORMS)
+const state = stringMatching(
   /^(secretsmanager:([\w/+=.@-]|\{family\})+|file:.+)$/,
   'file:DIR or secretsmanager:NAME, not an ARN',
 )
-const secret = matching(
+const secret = stringMatching(
   /^([\w/+=.@-]|\{family\}|\{user\})+$/,
   "a secret's name, such as hsm/{family}/{user}, not an ARN",
 )
-const roleArn = matching(/^arn:[\w-]+:iam::\d{12}:role\/\S+$/, 'the ARN of an IAM role')
-const receiver = matching(
+const roleArn = stringMatching(/^arn:[\w-]+:iam::\d{12}:role\/\S+$/, 'the ARN of an IAM role')
+const receiver = stringMatching(
   /^(sns:(arn:[\w-]+:sns:[a-z\d-]+:\d{12}:)?([\w-]|\{family\})+|webhook:(https?:\/\/[^\s/@]+(\/\S*)?|env:\w+|file:.+|secretsmanager:([\w/+=.@:-]|\{family\})+(#.+)?)|command:[^\0]+)$/,
   'sns:NAME, sns:ARN, command:CMD, or webhook: with a URL, env:NAME, file:PATH or secretsmanager:NAME',
 )
-const duration = parsed(parseDuration, 'a duration, such as 30s, 5m, 1h or 90d')
-const wait = duration.refine((ms) => ms <= UNIT_MS.h, 'must be at most 1h')
-const user = parsed(parseUserRef, 'NAME or CU:NAME, of up to 31 letters, digits and _').refine(
+const duration = parsedString(parseDuration, 'a duration, such as 30s, 5m, 1h or 90d')
+const shortDuration = duration.refine((ms) => ms <= UNIT_MS.h, 'must be at most 1h')
+const user = parsedString(
+  parseUserRef,
+  'NAME or CU:NAME, of up to 31 letters, digits and _',
+).refine(
   (ref) => !isReservedUser(ref),
   "can't have kmsuser or app_user, whose passwords AWS manages",
 )
@@ -46,11 +52,11 @@ const signerSchema = z
   .strictObject({
     // Reject a private key that was pasted here. It would otherwise be taken for a path, and shown
     // in the error about that path.
-    'public-key': matching(
+    'public-key': stringMatching(
       /^(-----BEGIN (RSA )?PUBLIC KEY-----[^\0]+|[^-\0\n][^\0\n]*)$/,
       'a path, or a public key in PEM',
     ),
-    signer: matching(/^((dir|file):.+|command:[^\0]+)$/, 'dir:DIR, file:PATH or command:CMD'),
+    signer: stringMatching(/^((dir|file):.+|command:[^\0]+)$/, 'dir:DIR, file:PATH or command:CMD'),
   })
   .meta({ id: 'signer' })
 
@@ -159,11 +165,13 @@ export const familySchema = z.strictObject({
     .describe(
       'The order of a change, as lists of Regions: `[[eu-west-1], [us-east-1, us-west-2]]`.',
     ),
-  'bake-time': wait.prefault('0s').describe('How long to wait after each stage, up to `1h`.'),
-  'wait-for-logout': wait
+  'bake-time': shortDuration
+    .prefault('0s')
+    .describe('How long to wait after each stage, up to `1h`.'),
+  'wait-for-logout': shortDuration
     .prefault('15s')
     .describe('How long to keep trying while a user is logged in, up to `1h`.'),
-  'response-timeout': wait
+  'response-timeout': shortDuration
     .refine((ms) => ms > 0, "can't be zero")
     .optional()
     .describe(
@@ -191,7 +199,7 @@ export const familySchema = z.strictObject({
 export type FamilyEntry = z.output<typeof familySchema>
 
 /**
- * A valid name for a family. It's restricted because it becomes part of paths, commands and
+ * The pattern of a family's name. It's strict, because the name becomes part of paths, commands and
  * secrets' names.
  */
 export const FAMILY_NAME_PATTERN = /^[A-Za-z0-9][\w.-]{0,63}$/
@@ -206,7 +214,7 @@ export const fileSchema = z.strictObject({
   families: z.record(z.string().regex(FAMILY_NAME_PATTERN), partialFamily),
 })
 
-function matching(pattern: RegExp, form: string) {
+function stringMatching(pattern: RegExp, form: string) {
   return z.string(`must be ${form}`).regex(pattern, `must be ${form}`)
 }
 
@@ -214,7 +222,7 @@ function matching(pattern: RegExp, form: string) {
  * Builds a schema for a string that `parse` converts. If `parse` returns null, the error says that
  * the value must be `form`.
  */
-function parsed<T>(parse: (text: string) => T | null, form: string) {
+function parsedString<T>(parse: (text: string) => T | null, form: string) {
   return z.string(`must be ${form}`).transform((input, context) => {
     const value = parse(input)
     if (value !== null) return value

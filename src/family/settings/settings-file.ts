@@ -23,9 +23,9 @@ import { type FamilySettings, haveCommonCluster } from './settings.js'
 /** The file that lockstep looks for in the current folder. */
 export const SETTINGS_FILE = 'lockstep.yaml'
 
-const REFERENCE = packagePath('docs/settings.md')
+const SETTINGS_DOCS_PATH = packagePath('docs/settings.md')
 
-const PARSING = { reportInput: true, error: describeIssue }
+const PARSE_OPTIONS = { reportInput: true, error: describeIssue }
 
 /** The families of a lockstep.yaml. A mistake in one of them doesn't stop the others. */
 export interface SettingsFile {
@@ -61,8 +61,8 @@ export const INIT_EXAMPLE = new LockstepCommand('init', { user: 'USER' }, ['NAME
  * @throws {LockstepError} `SETTINGS_INVALID`
  */
 export async function readSettingsFile(path?: string): Promise<SettingsFile> {
-  const named = explicitSettingsPath(path)
-  const file = named || SETTINGS_FILE
+  const explicitPath = explicitSettingsPath(path)
+  const file = explicitPath || SETTINGS_FILE
   const text = await readText(file).catch((error: LockstepError) => {
     const remedy = {
       instruction: 'Name your settings with --file, or create them:',
@@ -70,7 +70,7 @@ export async function readSettingsFile(path?: string): Promise<SettingsFile> {
     }
     throw new LockstepError('SETTINGS_INVALID', error.text, remedy, error.cause)
   })
-  if (!named) await requireTrusted(file)
+  if (!explicitPath) await requireTrusted(file)
   return parseSettings(text, file)
 }
 
@@ -96,15 +96,15 @@ export function parseSettings(text: string, path: string): SettingsFile {
   // would inherit them.
   for (const source of yaml
     .valuesOf('admin-password')
-    .filter((one) => PASSWORD_SOURCE_PATTERN.test(one)))
+    .filter((value) => PASSWORD_SOURCE_PATTERN.test(value)))
     hideFromChildren(parsePasswordSource(source))
-  const outline = outlineSchema.safeParse(yaml.value, PARSING)
+  const outline = outlineSchema.safeParse(yaml.value, PARSE_OPTIONS)
   if (!outline.success) throw issueToError(outline.error.issues, [], yaml)
 
   const families = new Map<string, FamilySettings | LockstepError>()
   for (const [name, keys] of Object.entries(outline.data.families)) {
-    const merged = hasKeys(keys) ? { ...outline.data.defaults, ...keys } : keys
-    const entry = familySchema.safeParse(merged, PARSING)
+    const merged = isMapping(keys) ? { ...outline.data.defaults, ...keys } : keys
+    const entry = familySchema.safeParse(merged, PARSE_OPTIONS)
     if (entry.success) families.set(name, resolveSettings(name, entry.data, resolve(path)))
     else families.set(name, issueToError(entry.error.issues, ['families', name], yaml))
   }
@@ -116,18 +116,18 @@ export function parseSettings(text: string, path: string): SettingsFile {
     family(name = names.length === 1 ? names[0] : undefined) {
       const family = families.get(name ?? '')
       if (family === undefined) {
-        const fault = name === undefined ? 'has several families' : 'has no family of that name'
+        const problem = name === undefined ? 'has several families' : 'has no family of that name'
         throw new LockstepError(
           'USAGE',
-          `${path} ${fault}`,
+          `${path} ${problem}`,
           `Name one of these: ${names.join(', ')}`,
         )
       }
       if (family instanceof LockstepError) throw family
       const conflict = findConflict(family, wellFormed)
-      if (conflict) throw yaml.mistakeAt(['families', family.name, conflict.key], conflict.message)
+      if (conflict) throw yaml.errorAt(['families', family.name, conflict.key], conflict.message)
       const neighbors = wellFormed.filter(
-        (other) => other !== family && haveCommonCluster(family, other),
+        (candidate) => candidate !== family && haveCommonCluster(family, candidate),
       )
       return { ...family, neighbors }
     },
@@ -140,8 +140,8 @@ export function parseSettings(text: string, path: string): SettingsFile {
  */
 async function requireTrusted(path: string): Promise<void> {
   const [link, file] = await Promise.all([lstat(path), stat(path)])
-  const isOwn = [link, file].every(({ uid }) => uid === 0 || uid === process.getuid?.())
-  if (isOwn && !othersMay('write', file)) return
+  const hasTrustedOwner = [link, file].every(({ uid }) => uid === 0 || uid === process.getuid?.())
+  if (hasTrustedOwner && !othersMay('write', file)) return
   throw new LockstepError(
     'SETTINGS_INVALID',
     `another account owns or can write ${path}`,
@@ -149,7 +149,10 @@ async function requireTrusted(path: string): Promise<void> {
   )
 }
 
-/** Supplies a message for the issues for which the schema has none. For an unknown key, it's the remedy. */
+/**
+ * Supplies a message for the issues for which the schema has none. For an unknown key, it's the
+ * remedy.
+ */
 function describeIssue(issue: z.core.$ZodRawIssue): string {
   if (issue.code === 'unrecognized_keys') {
     const known = Object.keys((issue.inst as z.ZodObject).shape)
@@ -174,7 +177,7 @@ function issueToError(
   const unknownKey = issues.find(({ code }) => code === 'unrecognized_keys')
   const issue = unknownKey ?? (issues[0] as z.core.$ZodIssue)
   const path = [...parent, ...issue.path]
-  if (issue.code === 'invalid_union' && hasKeys(issue.input))
+  if (issue.code === 'invalid_union' && isMapping(issue.input))
     return issueToError(issuesOfObject(issue.input, path), path, yaml)
   if (issue.code === 'unrecognized_keys') {
     const [key = ''] = issue.keys
@@ -182,33 +185,36 @@ function issueToError(
     // like the name of a setting.
     const isLikeSetting =
       /^[a-z_-]+$/.test(key) || closestMatches(key, Object.keys(familySchema.shape)).length > 0
-    const shown = isLikeSetting ? ` "${key}"` : ''
+    const quotedKey = isLikeSetting ? ` "${key}"` : ''
     const isMisplaced = path.length === 0 && key in familySchema.shape
     const remedy = isMisplaced ? "Indent it like your family's other keys." : issue.message
-    return yaml.mistakeAt([...path, key], `unknown key${shown}`, remedy)
+    return yaml.errorAt([...path, key], `unknown key${quotedKey}`, remedy)
   }
   const key = path.findLast((part) => typeof part === 'string') ?? 'the file'
-  return yaml.mistakeAt(path, `${key} ${issue.input === undefined ? 'is missing' : issue.message}`)
+  return yaml.errorAt(path, `${key} ${issue.input === undefined ? 'is missing' : issue.message}`)
 }
 
-/** A cluster or a cold Region may be a string or an object. This returns an object's own issues. */
+/**
+ * Returns the issues of a cluster or a cold Region that is written as an object. It may also be a
+ * string, so the schema's own issue says only that neither form fits.
+ */
 function issuesOfObject(value: object, path: KeyPath): z.core.$ZodIssue[] {
   const schema = path[2] === 'cold' && 'region' in value ? regionSchema : clusterSchema
-  return schema.safeParse(value, PARSING).error?.issues ?? []
+  return schema.safeParse(value, PARSE_OPTIONS).error?.issues ?? []
 }
 
-function hasKeys(value: unknown): value is object {
+function isMapping(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 /** An error at a line of lockstep.yaml. `mistake` is its message without the file and the line. */
 export class SettingsError extends LockstepError {
   constructor(
-    place: string,
+    location: string,
     readonly mistake: Message,
     remedy: string,
   ) {
-    super('SETTINGS_INVALID', mistake.withPrefix(`${place}: `), remedy)
+    super('SETTINGS_INVALID', mistake.withPrefix(`${location}: `), remedy)
   }
 }
 
@@ -232,7 +238,7 @@ class YamlFile {
     if (error) {
       const reason = error.code.toLowerCase().replaceAll('_', ' ')
       const remedy = 'Check the indentation, and quote a value with special characters.'
-      throw this.#mistake(error.pos[0], `invalid YAML (${reason})`, remedy)
+      throw this.#errorAtOffset(error.pos[0], `invalid YAML (${reason})`, remedy)
     }
     this.value = tryOrNull(() => this.#document.toJS() ?? {})
     if (this.value === null) {
@@ -256,15 +262,15 @@ class YamlFile {
    * Builds an error with the line number of a key. If the key isn't in its family, uses its line in
    * `defaults`, or else the line of its parent.
    */
-  mistakeAt(
+  errorAt(
     keys: KeyPath,
     message: string | Message,
-    remedy = `The keys are described in ${REFERENCE}`,
+    remedy = `The keys are described in ${SETTINGS_DOCS_PATH}`,
   ): LockstepError {
-    if (keys.length === 0) return this.#mistake(0, message, remedy)
+    if (keys.length === 0) return this.#errorAtOffset(0, message, remedy)
     const offset = this.#offsetOf(keys) ?? this.#offsetOf(['defaults', ...keys.slice(2)])
-    if (offset === undefined) return this.mistakeAt(keys.slice(0, -1), message, remedy)
-    return this.#mistake(offset, message, remedy)
+    if (offset === undefined) return this.errorAt(keys.slice(0, -1), message, remedy)
+    return this.#errorAtOffset(offset, message, remedy)
   }
 
   #offsetOf(keys: KeyPath): number | undefined {
@@ -275,7 +281,7 @@ class YamlFile {
     return isNode(node) ? node.range?.[0] : undefined
   }
 
-  #mistake(offset: number, message: string | Message, remedy: string): LockstepError {
+  #errorAtOffset(offset: number, message: string | Message, remedy: string): LockstepError {
     const { line } = this.#lines.linePos(offset)
     return new SettingsError(`${this.path}, line ${line || 1}`, Message.from(message), remedy)
   }

@@ -47,7 +47,7 @@ export interface FamilySettings extends Installation {
   readonly name: string
   /** The absolute path of lockstep.yaml. Hooks run in its folder. */
   readonly file: string
-  /** The source comes first, then the destinations, then the cold clusters. */
+  /** The family's clusters: the source, then the destinations, then the cold clusters. */
   readonly members: readonly [ClusterSettings, ...ClusterSettings[]]
   /** The Regions that have only backups, and no cluster. */
   readonly backupRegions: readonly LocalSettings[]
@@ -66,7 +66,10 @@ export interface FamilySettings extends Installation {
   readonly publishesTo: 'secret' | 'admin-password'
   /** The command that sets the users' stored passwords again. */
   readonly repairedBy: 'repair' | 'rotate admin'
-  /** Set together with `adminState`, or not at all. If set, all clusters have the same `admin`. */
+  /**
+   * The admin who sets the first admin's password. Set together with `adminState`, or not at all.
+   * If set, all clusters have the same `admin`.
+   */
   readonly secondAdmin?: HsmUserRef | undefined
   readonly adminState?: StateLocation | undefined
   readonly stateKey: PasswordSource
@@ -139,7 +142,9 @@ export function secretIn(settings: FamilySettings, region: RegionName): string |
   return settings.secret && (settingsIn(settings, region)[0]?.secret ?? settings.secret)
 }
 
-/** Tells whether all clusters and Regions of a family sign in with the same profile, or with none. */
+/**
+ * Tells whether all clusters and Regions of a family sign in with the same profile, or with none.
+ */
 export function hasOneProfile(settings: FamilySettings): boolean {
   return new Set(localSettingsOf(settings).map(({ profile }) => profile)).size === 1
 }
@@ -159,13 +164,16 @@ export function withSignIn(
   }
   const { members, backupRegions } = settings
   const [source, ...others] = members
-  // In the wrong account, AWS doesn't list a cluster, but nothing would expose a Region that has
-  // only backups. So if only its profile says which account is meant, it keeps that profile.
-  const mayMove = hasOneProfile(settings)
+  // A wrong account usually shows, because AWS doesn't list the cluster there. A Region that has
+  // only backups has no such check. So if only its profile says which account is meant, it keeps
+  // that profile.
+  const mayReplaceProfile = hasOneProfile(settings)
   return {
     ...settings,
     members: [replace(source), ...others.map(replace)],
-    backupRegions: backupRegions.map((one) => (mayMove || one.roleArn ? replace(one) : one)),
+    backupRegions: backupRegions.map((local) =>
+      mayReplaceProfile || local.roleArn ? replace(local) : local,
+    ),
   }
 }
 
@@ -177,7 +185,8 @@ export function asksForPassphrase({
   return state.kind === 'file' && stateKey.kind === 'prompt'
 }
 
-export function haveCommonCluster(one: FamilySettings, other: FamilySettings): boolean {
-  const ids = one.members.map(({ clusterId }) => clusterId)
-  return other.members.some(({ clusterId }) => ids.includes(clusterId))
+/** Tells whether any cluster belongs to both families. */
+export function haveCommonCluster(first: FamilySettings, second: FamilySettings): boolean {
+  const ids = first.members.map(({ clusterId }) => clusterId)
+  return second.members.some(({ clusterId }) => ids.includes(clusterId))
 }

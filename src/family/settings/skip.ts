@@ -19,27 +19,30 @@ export function includedRegions(settings: FamilySettings, skip: Skip): RegionNam
 }
 
 /**
- * @throws {LockstepError} `USAGE` if a flag such as `--skip` has `named` a Region that none of
- *   these families has
+ * Checks that each Region in a flag such as `--skip` belongs to one of these families.
+ * @throws {LockstepError} `USAGE`
  */
 export function requireKnownRegions(
-  named: readonly RegionName[],
+  requestedRegions: readonly RegionName[],
   families: readonly FamilySettings[],
 ): void {
-  const known = new Set(families.flatMap(({ regions }) => regions))
-  const unknown = named.find((region) => !known.has(region))
+  const knownRegions = new Set(families.flatMap(({ regions }) => regions))
+  const unknown = requestedRegions.find((region) => !knownRegions.has(region))
   if (unknown === undefined) return
   const names = families.map(({ name }) => name)
   throw new LockstepError(
     'USAGE',
     `${unknown} isn't a Region of ${formatList(names, 'or')}`,
-    `The Regions are ${formatList([...known])}.`,
+    `The Regions are ${formatList([...knownRegions])}.`,
   )
 }
 
-/** @throws {LockstepError} `USAGE` if `--skip` names an HSM that isn't in `known` */
-export function requireKnownHsms(skip: Skip, known: readonly HsmId[]): void {
-  const unknown = skip.hsms.find((hsmId) => !known.includes(hsmId))
+/**
+ * Checks that each HSM in `--skip` is one of `knownHsmIds`.
+ * @throws {LockstepError} `USAGE`
+ */
+export function requireKnownHsms(skip: Skip, knownHsmIds: readonly HsmId[]): void {
+  const unknown = skip.hsms.find((hsmId) => !knownHsmIds.includes(hsmId))
   if (unknown === undefined) return
   throw new LockstepError(
     'USAGE',
@@ -59,7 +62,10 @@ export function findSkippedCluster(clusters: readonly Cluster[], skip: Skip): Cl
   )
 }
 
-/** @throws {LockstepError} `USAGE` if `--skip` names all HSMs of a cluster */
+/**
+ * Checks that `--skip` doesn't name all HSMs of any cluster.
+ * @throws {LockstepError} `USAGE`
+ */
 export function requireHsmsLeft(clusters: readonly Cluster[], skip: Skip): void {
   const cluster = findSkippedCluster(clusters, skip)
   if (cluster === undefined) return

@@ -4,7 +4,7 @@ import type { Secret } from '../../core/text/secret.js'
 export interface StateVersion {
   /** The back end's ID for this version. Before the first write, an ID for the empty state. */
   readonly id: string
-  /** Null before the first write. */
+  /** The stored text, or null before the first write. */
   readonly text: Secret | null
 }
 

@@ -8,20 +8,27 @@ export type PasswordName = 'new' | 'current' | 'previous'
 interface DecisionRules {
   /** What its password is called until every Region has it. */
   readonly passwordName: PasswordName
-  /** The `changing.kind` that a Region's state has while this decision is being carried out there. */
+  /**
+   * The `changing.kind` that a Region's state has while this decision is being carried out there.
+   */
   readonly carriedOutBy: ChangingKind
   /** Whether applications count as having its password before any Region has been changed. */
   readonly isInEffectAtOnce: boolean
-  /** Whether `rotate rollback` returns to its `previous`. If not, it looks at the decision before. */
+  /**
+   * Whether `rotate rollback` returns to its `previous`. If not, it looks at the decision before.
+   */
   readonly canBeRolledBack: boolean
   /** Why scheduled jobs leave the family to a person afterward, or null if they go on. */
   readonly whyJobsStop: string | null
-  /** Whether `bake-time` applies to the changes that set its generation, a resume or repair too. */
+  /** Whether `bake-time` applies when its generation is set, even by a resume or a repair. */
   readonly bakes: boolean
-  /** With `alternate`, whether a key that can't be shared keeps applications from switching users. */
+  /**
+   * With `alternate`, whether a key that can't be shared keeps applications from switching users.
+   */
   readonly needsSameKeys: boolean
 }
 
+/** The rules that apply while a decision of each kind is the last one in the history. */
 export const DECISION_RULES: Record<DecisionKind, DecisionRules> = {
   adopt: {
     passwordName: 'current',
@@ -50,7 +57,7 @@ export const DECISION_RULES: Record<DecisionKind, DecisionRules> = {
     whyJobsStop: 'the last rotation was rolled back',
     // A rollback is urgent.
     bakes: false,
-    // A key that was created since the rotation must not block the way back.
+    // A key that was created since the rotation must not block a rollback.
     needsSameKeys: false,
   },
 }

@@ -49,9 +49,9 @@ export class FileBackend implements StateBackend {
 
   requireWritable(): Promise<void> {
     return this.#inFolder('write', async (folder) => {
-      let existing = folder
-      while (!existsSync(existing)) existing = dirname(existing)
-      await access(existing, constants.W_OK)
+      let existingFolder = folder
+      while (!existsSync(existingFolder)) existingFolder = dirname(existingFolder)
+      await access(existingFolder, constants.W_OK)
     })
   }
 

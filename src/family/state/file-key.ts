@@ -13,7 +13,7 @@ import { Secret } from '../../core/text/secret.js'
 const WORK_FACTOR = 16
 
 const MIN_PASSPHRASE_LENGTH = 8
-const TRIES_AT_A_PROMPT = 3
+const MAX_PROMPT_TRIES = 3
 
 /**
  * The age identity (private key) that encrypts all files of a state. It's kept in a file of its
@@ -25,13 +25,13 @@ export class FileKey {
 
   /**
    * @param readStateKey returns a passphrase, or the text of an age identity file
-   * @param person the operator if the passphrase is typed at a prompt, so that a typo can be
-   * retried
+   * @param promptIo set if the passphrase is typed at a prompt. A typo is then reported there, and
+   *   the person is asked again.
    */
   constructor(
     readonly path: string,
     private readonly readStateKey: (isNew: boolean) => Promise<Secret>,
-    private readonly person?: Io,
+    private readonly promptIo?: Io,
   ) {}
 
   /** Encrypts a text, and creates the key's file if there is none. */
@@ -46,14 +46,17 @@ export class FileKey {
     return decrypt(bytes, await this.#identity).catch(() => null)
   }
 
+  /**
+   * Reads `state-key`, and returns the identity from the key's file, which it creates if `isNew`.
+   */
   async #unlock(isNew: boolean): Promise<Secret> {
     for (let tries = 1; ; tries += 1) {
       const stateKey = await this.readStateKey(isNew)
       const result = await catchExpected(isNew ? this.#create(stateKey) : this.#open(stateKey))
       if (!(result instanceof LockstepError)) return result
-      const isMistyped = this.person !== undefined && result.code === 'PASSWORD_UNUSABLE'
-      if (!isMistyped || tries === TRIES_AT_A_PROMPT) throw result
-      this.person.report({ type: 'warning', message: `${result.text.headline}. Try again.` })
+      const isMistyped = this.promptIo !== undefined && result.code === 'PASSWORD_UNUSABLE'
+      if (!isMistyped || tries === MAX_PROMPT_TRIES) throw result
+      this.promptIo.report({ type: 'warning', message: `${result.text.headline}. Try again.` })
     }
   }
 
@@ -63,11 +66,11 @@ export class FileKey {
     })
     // Drop the library's error, because its message may quote the key.
     return decrypt(bytes, stateKey).catch(() => {
-      const which = findIdentity(stateKey) ? 'key' : 'passphrase'
+      const noun = findIdentity(stateKey) ? 'key' : 'passphrase'
       throw new LockstepError(
         'PASSWORD_UNUSABLE',
-        `that ${which} doesn't open ${this.path}`,
-        `Use the ${which} that the state was created with. It isn't an HSM's password. docs/secrets.md says what to do if you have lost it.`,
+        `that ${noun} doesn't open ${this.path}`,
+        `Use the ${noun} that the state was created with. It isn't an HSM's password. docs/secrets.md says what to do if you have lost it.`,
       )
     })
   }
@@ -93,7 +96,10 @@ export class FileKey {
   }
 }
 
-/** @throws {LockstepError} `PASSWORD_UNUSABLE` for a very short passphrase */
+/**
+ * Checks that a new `state-key` is an age identity, or a passphrase that is long enough.
+ * @throws {LockstepError} `PASSWORD_UNUSABLE` for a very short passphrase
+ */
 export function requireNewStateKey(key: Secret): void {
   if (findIdentity(key) || firstLine(key.reveal()).length >= MIN_PASSPHRASE_LENGTH) return
   const message = `a new passphrase needs at least ${MIN_PASSPHRASE_LENGTH} characters`

@@ -31,11 +31,11 @@ const KEPT_GENERATIONS = 5
 export function mergeHistories(histories: readonly History[]): History {
   const decisions = histories.flatMap((history) => history.decisions)
   return {
-    generations: sortedSet(
+    generations: sortedDistinct(
       histories.flatMap(({ generations }) => generations),
       ({ createdAt, id }) => `${createdAt} ${id}`,
     ),
-    decisions: sortedSet(
+    decisions: sortedDistinct(
       // The last copy wins, so a decision that has ended anywhere has ended.
       [...decisions, ...decisions.filter(({ endedAt }) => endedAt)],
       ({ at, generation }) => `${isoTime(Date.parse(at))} ${generation}`,
@@ -82,7 +82,7 @@ export function awaitsDecidedChange(state: RegionState): boolean {
 }
 
 /**
- * Returns what a Region's `changing` calls a run's change.
+ * Returns the `changing.kind` to store in a Region for a run's change.
  * @param stored the merged history as it's stored
  * @param chosen the same, with what the run has chosen
  */
@@ -93,8 +93,8 @@ export function changingKindOf(state: RegionState, stored: History, chosen: Hist
 }
 
 /** Tells whether two histories end with the same decision. */
-export function hasSameDecision(one: History, other: History): boolean {
-  const [a, b] = [one.decisions.at(-1), other.decisions.at(-1)]
+export function hasSameDecision(first: History, second: History): boolean {
+  const [a, b] = [first.decisions.at(-1), second.decisions.at(-1)]
   return a?.at === b?.at && a?.generation === b?.generation
 }
 
@@ -115,14 +115,14 @@ export function rollbackToSuggest(history: History): Generation | undefined {
 
 /**
  * Returns the generation that a Region goes back to if a change can't be finished there. Usually
- * that is `lastPublished`. A password that was adopted later takes its place, because a person may have
- * replaced the `lastPublished` password after a leak.
+ * that is `lastPublished`. A password that was adopted later takes its place, because a person may
+ * have replaced the `lastPublished` password after a leak.
  */
 export function fallbackGeneration(state: RegionState): Generation | undefined {
   const { decisions, lastPublished } = state
   const index = decisions.findLastIndex(({ generation }) => generation === lastPublished)
-  const later = index < 0 ? [] : decisions.slice(index + 1)
-  const adoption = later.findLast(({ kind }) => DECISION_RULES[kind].isInEffectAtOnce)
+  const laterDecisions = index < 0 ? [] : decisions.slice(index + 1)
+  const adoption = laterDecisions.findLast(({ kind }) => DECISION_RULES[kind].isInEffectAtOnce)
   return generationById(state, adoption?.generation ?? lastPublished)
 }
 
@@ -198,8 +198,8 @@ export function withGeneration(history: History, generation: Generation): Histor
 /**
  * Returns the history with a new decision for this generation, or unchanged if the generation is
  * desired already. The decision is dated after all others, even if this host's clock is behind,
- * except that a first adoption gets `FIRST_ADOPTION_TIME`. If `decision` has no `previous` key, `previous`
- * is the generation that was desired until now.
+ * except that a first adoption gets `FIRST_ADOPTION_TIME`. If `decision` has no `previous` key,
+ * `previous` is the generation that was desired until now.
  */
 export function withDecision(
   history: History,
@@ -213,25 +213,26 @@ export function withDecision(
   const at = isFirstAdoption
     ? FIRST_ADOPTION_TIME
     : isoTime(Math.max(now, Date.parse(last?.at ?? FIRST_ADOPTION_TIME) + 1))
-  const added = { previous: last?.generation, ...decision, at, generation: generation.id }
-  return mergeHistories([history, { generations: [generation], decisions: [added] }])
+  const newDecision = { previous: last?.generation, ...decision, at, generation: generation.id }
+  return mergeHistories([history, { generations: [generation], decisions: [newDecision] }])
 }
 
 /** Drops old decisions, and old generations that nothing needs. */
 export function pruneHistory(draft: RegionState): void {
   draft.decisions = draft.decisions.slice(-KEPT_DECISIONS)
   const records = Object.values(draft.clusters).flatMap(({ users }) => Object.values(users))
-  const kept = [
+  const keptIds = [
     ...draft.generations.slice(-KEPT_GENERATIONS).map(({ id }) => id),
     ...records.map(({ generation }) => generation),
     desiredGeneration(draft)?.id,
     rollbackTarget(draft)?.id,
     draft.lastPublished,
   ]
-  draft.generations = draft.generations.filter(({ id }) => kept.includes(id))
+  draft.generations = draft.generations.filter(({ id }) => keptIds.includes(id))
 }
 
-function sortedSet<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] {
+/** Sorts items by their key, and keeps only the last item for each key. */
+function sortedDistinct<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] {
   const unique = new Map(items.map((item) => [keyOf(item), item]))
   return [...unique].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, item]) => item)
 }

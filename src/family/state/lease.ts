@@ -7,10 +7,11 @@ import { isUnfinished } from './history.js'
 type StoredLease = NonNullable<RegionState['lease']>
 
 /**
- * The first answer for each lease that was read. Otherwise a run that ends normally during a long
- * check would look killed, since the check's copy of the state still has its lease.
+ * The first result of `wasKilled` for each lease that was read. Without it, a run that ends
+ * normally during a long check would look killed, since the check's copy of the state still has its
+ * lease.
  */
-const answers = new WeakMap<StoredLease, boolean>()
+const wasKilledCache = new WeakMap<StoredLease, boolean>()
 
 /**
  * Returns a Region's lease, unless it has expired, or this host sees that its run was killed. Reads
@@ -22,8 +23,8 @@ export function liveLease({ lease }: RegionState, now: number): StoredLease | nu
 }
 
 /**
- * Returns the lease of a run that was killed on this host, until it has expired and the Region has no
- * unfinished change. A run that has ended, but couldn't release its lease, looks the same.
+ * Returns the lease of a run that was killed on this host, until it has expired and the Region has
+ * no unfinished change. A run that has ended, but couldn't release its lease, looks the same.
  */
 export function killedLease(state: RegionState, now: number): StoredLease | null {
   const lease = isUnfinished(state) ? state.lease : unlessExpired(state.lease, now)
@@ -31,7 +32,7 @@ export function killedLease(state: RegionState, now: number): StoredLease | null
 }
 
 function wasKilled(lease: StoredLease): boolean {
-  const answer = answers.get(lease) ?? isProcessGone(lease.process ?? '')
-  answers.set(lease, answer)
-  return answer
+  const isKilled = wasKilledCache.get(lease) ?? isProcessGone(lease.process ?? '')
+  wasKilledCache.set(lease, isKilled)
+  return isKilled
 }

@@ -1,5 +1,5 @@
-// A failover is remembered as an open *outage* in the state of each remaining Region, until a failback
-// ends it. The lost Regions can't be written, so they know nothing of it.
+// A failover is remembered as an open *outage* in the state of each remaining Region, until a
+// failback ends it. The lost Regions can't be written, so they know nothing of it.
 
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
@@ -17,15 +17,16 @@ export function openOutageOf({ outages }: RegionState): Outage | null {
 }
 
 /**
- * Returns the outage that says which Regions are lost, or null if the family isn't failed over. After
- * failovers in opposite directions, several are open, and the one that a person declared last holds.
+ * Returns the outage that says which Regions are lost, or null if the family isn't failed over.
+ * After failovers in opposite directions, several are open, and the one that a person declared last
+ * holds.
  */
 export function currentOutage(states: readonly RegionState[]): Outage | null {
-  const open = states.flatMap((state) => openOutageOf(state) ?? [])
-  return open.sort((a, b) => declaredAt(a) - declaredAt(b)).at(-1) ?? null
+  const openOutages = states.flatMap((state) => openOutageOf(state) ?? [])
+  return openOutages.sort((a, b) => declaredAt(a) - declaredAt(b)).at(-1) ?? null
 }
 
-/** Returns a Region's open outage, after those that it has replaced. Empty if none is open. */
+/** Returns a Region's outages since its last failback, oldest first, or none if none is open. */
 export function outagesSinceFailback(state: RegionState): Outage[] {
   const lastFailback = state.outages.findLastIndex(({ ended }) => ended?.kind === 'failback')
   return openOutageOf(state) ? state.outages.slice(lastFailback + 1) : []
@@ -45,47 +46,47 @@ function declaredAt({ at, repeatedAt }: Outage): number {
 export function beginOutage(
   draft: RegionState,
   lost: readonly RegionName[],
-  who: Attribution,
+  attribution: Attribution,
 ): void {
-  const open = openOutageOf(draft)
-  const at = dateAfter(open, who.at)
-  if (open && hasLostExactly(open, lost)) {
-    open.repeatedAt = at
+  const openOutage = openOutageOf(draft)
+  const at = dateAfter(openOutage, attribution.at)
+  if (openOutage && hasLostExactly(openOutage, lost)) {
+    openOutage.repeatedAt = at
     return
   }
-  if (open) open.ended = { ...who, kind: 'failover', at }
-  const outage = { ...who, at, lost: [...new Set(lost)], ended: null }
+  if (openOutage) openOutage.ended = { ...attribution, kind: 'failover', at }
+  const outage = { ...attribution, at, lost: [...new Set(lost)], ended: null }
   draft.outages = [...draft.outages, outage].slice(-KEPT_OUTAGES)
 }
 
 /**
- * Ends a Region's open outage at a failback. A returning Region may still have an earlier one, which
- * the `current` outage has replaced while that Region was lost.
+ * Ends a Region's open outage at a failback. A returning Region may still have an earlier one,
+ * which the `current` outage has replaced while that Region was lost.
  * @param skipped the Regions that the failback has left out. They are the lost ones from now on.
  */
 export function endOutage(
   draft: RegionState,
   current: Outage,
   skipped: readonly RegionName[],
-  who: Attribution,
+  attribution: Attribution,
 ): void {
-  const at = dateAfter(current, who.at)
-  const open = openOutageOf(draft)
+  const at = dateAfter(current, attribution.at)
+  const openOutage = openOutageOf(draft)
   // A write may be applied twice, and then finds the outage that it has begun itself.
-  if (open?.at === at) return
-  if (open)
-    open.ended = hasLostExactly(open, current.lost)
-      ? { ...who, kind: 'failback', at }
+  if (openOutage?.at === at) return
+  if (openOutage)
+    openOutage.ended = hasLostExactly(openOutage, current.lost)
+      ? { ...attribution, kind: 'failback', at }
       : { kind: 'failover', at: isoTime(declaredAt(current)), by: current.by }
-  if (skipped.length > 0) beginOutage(draft, skipped, { ...who, at })
+  if (skipped.length > 0) beginOutage(draft, skipped, { ...attribution, at })
 }
 
-/** Returns the time `at`, or a later one if this host's clock is behind that of an outage. */
+/** Returns `at`, or a time just after the outage was declared if this host's clock is behind. */
 function dateAfter(outage: Outage | null, at: string): string {
   return outage ? isoTime(Math.max(Date.parse(at), declaredAt(outage) + 1)) : at
 }
 
 /** Tells whether an outage calls these Regions lost, and no others. */
 export function hasLostExactly({ lost }: Outage, regions: readonly RegionName[]): boolean {
-  return [...lost, ...regions].every((one) => lost.includes(one) && regions.includes(one))
+  return [...lost, ...regions].every((region) => lost.includes(region) && regions.includes(region))
 }

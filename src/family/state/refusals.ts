@@ -30,7 +30,7 @@ export function refusalAppliesTo(
 ): boolean {
   if (refusal === undefined) return false
   const { hsms } = refusal
-  return hsms === undefined || hsmIds === undefined || hsms.some((one) => hsmIds.includes(one))
+  return hsms === undefined || hsmIds === undefined || hsms.some((hsmId) => hsmIds.includes(hsmId))
 }
 
 /**
@@ -49,10 +49,10 @@ export function addRefusal(draft: RegionState, scope: RefusalScope, credential: 
 /** Remembers that exactly these HSMs refuse a password. */
 export function setRefusal(draft: RegionState, scope: RefusalScope, credential: Credential): void {
   const { clusterId, hsmIds } = scope
-  const earlier = findRefusal(draft, scope, credential)
+  const earlierRefusal = findRefusal(draft, scope, credential)
   forgetRefusal(draft, clusterId, credential)
   const { refused } = userRecord(draft, clusterId, credential.user)
-  const refusal = { ...earlier, password: credential.password, hsms: hsmIds && [...hsmIds] }
+  const refusal = { ...earlierRefusal, password: credential.password, hsms: hsmIds && [...hsmIds] }
   setUserRecord(draft, clusterId, credential.user, { refused: [...refused, refusal] })
 }
 
@@ -63,11 +63,14 @@ export function forgetRefusal(
   credential: Credential,
 ): void {
   const { refused } = userRecord(draft, clusterId, credential.user)
-  const others = refused.filter(({ password }) => !password.equals(credential.password))
-  setUserRecord(draft, clusterId, credential.user, { refused: others })
+  const otherRefusals = refused.filter(({ password }) => !password.equals(credential.password))
+  setUserRecord(draft, clusterId, credential.user, { refused: otherRefusals })
 }
 
-/** Like `wasRefused`, for the acting admin, whose password a family's state must not have. */
+/**
+ * Tells whether the state remembers that any of these HSMs has refused the acting admin. It takes
+ * no password, since a family's state must not have the admin's.
+ */
 export function wasAdminRefused(
   state: RegionState,
   scope: RefusalScope,
@@ -76,7 +79,10 @@ export function wasAdminRefused(
   return refusalAppliesTo(userRecord(state, scope.clusterId, admin).refusedAsAdmin, scope.hsmIds)
 }
 
-/** Like `addRefusal`, for the acting admin. */
+/**
+ * Remembers that these HSMs have refused the acting admin. As in `addRefusal`, a second refusal
+ * counts for the whole cluster.
+ */
 export function addAdminRefusal(
   draft: RegionState,
   { clusterId, hsmIds }: RefusalScope,
@@ -87,7 +93,7 @@ export function addAdminRefusal(
   setUserRecord(draft, clusterId, admin, { refusedAsAdmin })
 }
 
-/** Like `forgetRefusal`, for the acting admin. */
+/** Forgets that any of a cluster's HSMs has refused the acting admin. */
 export function forgetAdminRefusal(
   draft: RegionState,
   clusterId: ClusterId,
@@ -102,5 +108,7 @@ export function findRefusal(
   { clusterId }: RefusalScope,
   { user, password }: Credential,
 ): Refusal | undefined {
-  return userRecord(state, clusterId, user).refused.find((one) => one.password.equals(password))
+  return userRecord(state, clusterId, user).refused.find((refusal) =>
+    refusal.password.equals(password),
+  )
 }

@@ -36,10 +36,10 @@ export class SecretsManagerBackend implements StateBackend {
   }
 
   async write(after: StateVersion, text: Secret): Promise<StateVersion> {
-    const own = { id: sha256Hex(after.id), text }
-    if (!(await this.secret.put(own))) return this.#readSuccessor(after)
-    this.#successors.set(after.id, own)
-    return own
+    const version = { id: sha256Hex(after.id), text }
+    if (!(await this.secret.put(version))) return this.#readSuccessor(after)
+    this.#successors.set(after.id, version)
+    return version
   }
 
   async requireWritable({ id, text }: StateVersion): Promise<void> {

@@ -13,10 +13,10 @@ import {
   STATE_FORMAT,
 } from './document.js'
 
-/** Thrown if another run has taken a lease that this run had. */
+/** The error for a run whose lease another run has taken. */
 export class LeaseLostError extends LockstepError {}
 
-/** Thrown for a state that a later release has written, which must never be replaced. */
+/** The error for a state that a later release has written, which must never be replaced. */
 export class NewerFormatError extends LockstepError {}
 
 /** One Region's state as this run last read or wrote it. The methods throw `LockstepError`. */
@@ -29,9 +29,12 @@ export class StoredState {
   #leaseHolder: string | null = null
   /** The certificate of the family's clusters, which is stored with the first password. */
   #certificate: string | null = null
-  readonly #inTurn = pLimit(1)
+  readonly #enqueue = pLimit(1)
 
-  /** @throws {NewerFormatError} */
+  /**
+   * Parses a version that was read from `backend`.
+   * @throws {NewerFormatError}
+   */
   constructor(
     readonly region: RegionName,
     private readonly backend: StateBackend,
@@ -48,7 +51,9 @@ export class StoredState {
     this.#leaseHolder = holder
   }
 
-  /** Sets the certificate that later writes store, if the state has a password but no certificate. */
+  /**
+   * Sets the certificate that later writes store, if the state has a password but no certificate.
+   */
   setCertificate(fingerprint: string | null): void {
     this.#certificate = fingerprint
   }
@@ -97,13 +102,14 @@ export class StoredState {
 
   /**
    * Applies `change` and writes the result, again and again until no other write gets there first.
-   * @param resolveConflict gets the other write's version, and returns the document to retry on, or throws
+   * @param resolveConflict gets the other write's version, and returns the document to retry on, or
+   *   throws
    */
   #write(
     change: (draft: RegionState) => void,
     resolveConflict: (successor: StateVersion) => RegionState,
   ): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       for (;;) {
         const draft = copyState(this.document)
         change(draft)
@@ -134,6 +140,7 @@ export class StoredState {
     )
   }
 
+  /** Returns a version's document if it has this run's lease, and otherwise throws `IN_USE`. */
   #requireOwnLease({ text }: StateVersion): RegionState {
     const parsed = parseState(text, this.clock.now())
     if ('state' in parsed && parsed.state.lease?.holder.raw === this.#leaseHolder)
