@@ -20,7 +20,7 @@ import type { ResultView } from './views/command-result.js'
 import { failureNotice, renderResults, resultNotice } from './views/command-result.js'
 import { renderPlans } from './views/plan.js'
 import { changeJson } from './views/plan-notes.js'
-import { planHeadline, questionAbout, startAction } from './views/plan-wording.js'
+import { describeStartAction, planHeadline, planQuestion } from './views/plan-wording.js'
 
 /**
  * The base class of commands that change passwords or copy keys. Such a command shows its plan,
@@ -151,7 +151,7 @@ export abstract class ChangeCommand extends FamilyCommand {
   ): Promise<boolean> {
     const isConfirmed = await this.confirm(
       renderPlans(plans, starts, verbose),
-      questionAbout(plans, starts),
+      planQuestion(plans, starts),
     )
     for (const plan of plans) {
       const { family, blocker } = plan
@@ -162,7 +162,7 @@ export abstract class ChangeCommand extends FamilyCommand {
     for (const start of starts)
       this.#recorder?.addPlan(
         start.family,
-        `Start ${formatCluster(start.cluster)}: ${startAction(start)}`,
+        `Start ${formatCluster(start.cluster)}: ${describeStartAction(start)}`,
         isConfirmed,
       )
     return isConfirmed

@@ -6,7 +6,12 @@ import type { Skip } from '../core/model/skip.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './model/change.js'
-import { askAndApply, type PlannedChange, planChange, resultOfUnappliedPlan } from './run-change.js'
+import {
+  confirmAndApply,
+  type PlannedChange,
+  planChange,
+  resultOfUnappliedPlan,
+} from './run-change.js'
 
 /** The plans of one command. */
 export interface BatchPlan {
@@ -15,26 +20,26 @@ export interface BatchPlan {
   /** In the order of the families. */
   readonly summaries: readonly PlanSummary[]
   /** Whether a family may have to wait for others before its plan is applied. */
-  readonly takesTurns: boolean
+  readonly needsReplanning: boolean
 }
 
 /**
  * Plans every family's change. No session stays open, since the families may have to take turns.
- * @param planOne returns null for a family that needs no change
+ * @param planFamily returns null for a family that needs no change
  */
 export async function planBatch(
   families: Families,
-  planOne: (family: FamilyContext, skip: Skip) => Promise<PlannedChange | null>,
+  planFamily: (family: FamilyContext, skip: Skip) => Promise<PlannedChange | null>,
 ): Promise<BatchPlan> {
   const byFamily = new Map<FamilyContext, PlannedChange | LockstepError>()
   await families.readEach(async (family, skip) => {
-    const plan = await catchExpected(planOne(family, skip))
+    const plan = await catchExpected(planFamily(family, skip))
     if (plan !== null) byFamily.set(family, plan)
     if (!(plan instanceof LockstepError)) await plan?.sessions.close()
   })
   const plans = withoutErrors(families.opened.flatMap((family) => byFamily.get(family) ?? []))
   const summaries = plans.map(({ summary }) => summary)
-  return { byFamily, summaries, takesTurns: families.names.length > 1 }
+  return { byFamily, summaries, needsReplanning: families.names.length > 1 }
 }
 
 /** Asks one question, if there is any plan, and returns whether to apply the plans. */
@@ -52,19 +57,19 @@ export async function confirmBatch(
  * @throws {LockstepError} as `runChange` does
  */
 export async function replanAndApply(
-  { byFamily, takesTurns }: BatchPlan,
+  { byFamily, needsReplanning }: BatchPlan,
   family: FamilyContext,
   isConfirmed: boolean,
-  own: Pick<ChangeRequest, 'blockerElsewhere'> = {},
+  overrides: Pick<ChangeRequest, 'otherFamilyBlocker'> = {},
 ): Promise<ChangeResult | null> {
   const plan = byFamily.get(family)
   if (plan === undefined) return null
   if (plan instanceof LockstepError) throw plan
   if (!isConfirmed || plan.blocker) return resultOfUnappliedPlan(plan)
-  const latest = takesTurns
-    ? await planChange(family, plan.kind, { ...plan.request, ...own })
+  const latestPlan = needsReplanning
+    ? await planChange(family, plan.kind, { ...plan.request, ...overrides })
     : plan
-  return askAndApply(latest, { isConfirmed: isSamePlan(latest.summary, plan.summary) })
+  return confirmAndApply(latestPlan, { isConfirmed: isSamePlan(latestPlan.summary, plan.summary) })
 }
 
 /** A wait doesn't count, because it gets shorter. */

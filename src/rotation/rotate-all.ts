@@ -22,7 +22,7 @@ import { rotateIfDue } from './schedule.js'
 type FamilyResult = CommandResult | ChangeResult
 
 /** What `rotate start --all` was asked to do. */
-export interface AllRequest extends ChangeRequest {
+export interface RotateAllRequest extends ChangeRequest {
   /** Whether to rotate only the families that are due, as with `--due`. */
   readonly due?: boolean | undefined
   /** Called with each family's result as soon as that family's run has ended. */
@@ -30,9 +30,9 @@ export interface AllRequest extends ChangeRequest {
 }
 
 /** The part of a request that differs between the families. */
-interface OwnRequest {
+interface FamilyRequest {
   readonly skip: Skip
-  blockerElsewhere(): string | null
+  otherFamilyBlocker(): string | null
 }
 
 const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', 'lost']
@@ -45,17 +45,17 @@ const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', '
  */
 export async function rotateAll(
   families: Families,
-  { due, ...request }: AllRequest,
+  { due, ...request }: RotateAllRequest,
 ): Promise<FamilyResult[]> {
   // While a family is stopped, no other will begin, so no plan may tell a person to stop applications.
   if (!due && ![...(await readBlockers(families)).values()].some(Boolean))
     return changeBatch(families, request, (family, skip) =>
       planChange(family, rotationKind(), { ...request, skip }),
     )
-  return changeAll(families, request, async (family, own) => {
+  return changeAll(families, request, async (family, familyRequest) => {
     const { name, everyMs } = family.settings
-    if (!due) return runChange(family, rotationKind(), { ...request, ...own })
-    if (everyMs) return rotateIfDue(family, { ...request, ...own })
+    if (!due) return runChange(family, rotationKind(), { ...request, ...familyRequest })
+    if (everyMs) return rotateIfDue(family, { ...request, ...familyRequest })
     return { ...unchangedResult(name, 'unscheduled'), reason: 'its settings have no "every"' }
   })
 }
@@ -69,10 +69,10 @@ export async function rotateAll(
  */
 export async function resumeAll(
   families: Families,
-  request: Omit<AllRequest, 'due'>,
+  request: Omit<RotateAllRequest, 'due'>,
 ): Promise<FamilyResult[]> {
   return changeBatch(families, request, async (family, skip) => {
-    const { regions } = await readOwnStatus(family, skip)
+    const { regions } = await readFamilyStatus(family, skip)
     if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) return null
     return planChange(family, repairKind(), { ...request, skip })
   })
@@ -81,13 +81,13 @@ export async function resumeAll(
 /** Plans every family's change, asks one question, and then applies the plans. */
 async function changeBatch(
   families: Families,
-  request: AllRequest,
-  planOne: Parameters<typeof planBatch>[1],
+  request: RotateAllRequest,
+  planFamily: Parameters<typeof planBatch>[1],
 ): Promise<FamilyResult[]> {
-  const joint = await planBatch(families, planOne)
-  const isConfirmed = await confirmBatch(joint, request)
-  return changeAll(families, request, async (family, own) => {
-    const result = await replanAndApply(joint, family, isConfirmed, own)
+  const batch = await planBatch(families, planFamily)
+  const isConfirmed = await confirmBatch(batch, request)
+  return changeAll(families, request, async (family, familyRequest) => {
+    const result = await replanAndApply(batch, family, isConfirmed, familyRequest)
     const reason = 'there is nothing to do'
     return result ?? { ...unchangedResult(family.settings.name, 'up-to-date'), reason }
   })
@@ -95,27 +95,27 @@ async function changeBatch(
 
 async function changeAll(
   families: Families,
-  { onEnd }: AllRequest,
-  changeOne: (family: FamilyContext, own: OwnRequest) => Promise<FamilyResult>,
+  { onEnd }: RotateAllRequest,
+  changeFamily: (family: FamilyContext, familyRequest: FamilyRequest) => Promise<FamilyResult>,
 ): Promise<FamilyResult[]> {
   const blockers = await readBlockers(families)
-  const ends = await families.changeEach(async (family, skip) => {
-    const blockerElsewhere = () =>
-      [...blockers].find(([other, blocker]) => other !== family && blocker)?.[1] ?? null
-    const end = await catchExpected(changeOne(family, { skip, blockerElsewhere }))
-    const result = toCommandResult({ family: family.settings.name, result: end })
+  const results = await families.changeEach(async (family, skip) => {
+    const otherFamilyBlocker = () =>
+      [...blockers].find(([otherFamily, blocker]) => otherFamily !== family && blocker)?.[1] ?? null
+    const resultOrError = await catchExpected(changeFamily(family, { skip, otherFamilyBlocker }))
+    const result = toCommandResult({ family: family.settings.name, result: resultOrError })
     blockers.set(family, await findBlockerForOthers(family, skip, result))
     onEnd?.(result)
     return result
   })
-  return ends.map(toCommandResult)
+  return results.map(toCommandResult)
 }
 
 /** A family that an earlier run has left stopped holds back those before it in the file too. */
 async function readBlockers(families: Families): Promise<Map<FamilyContext, string | null>> {
   const blockers = new Map<FamilyContext, string | null>()
   await families.readEach(async (family, skip) => {
-    blockers.set(family, await findStopped(family, skip))
+    blockers.set(family, await readStoppedBlocker(family, skip))
   })
   return blockers
 }
@@ -128,8 +128,8 @@ async function findBlockerForOthers(
 ): Promise<string | null> {
   const { name } = family.settings
   if (result.error instanceof LeaseLostError) return `another run has taken over ${name}`
-  if (!('status' in result)) return findStopped(family, skip)
-  if (result.outcome !== 'paused') return describeStopped(family, leftStopped(result.status))
+  if (!('status' in result)) return readStoppedBlocker(family, skip)
+  if (result.outcome !== 'paused') return describeStopped(family, regionsLeftStopped(result.status))
   const isLocked = hasCode(result.error, 'LOGIN_REFUSED') && result.undone.length === 0
   if (isLocked) return `a login of ${name} was refused after its change`
   return describeStopped(family, result.stopped)
@@ -144,19 +144,21 @@ function describeStopped(
 }
 
 /** Reads a family, and says where its applications were left stopped, if anywhere. */
-async function findStopped(family: FamilyContext, skip: Skip): Promise<string | null> {
+async function readStoppedBlocker(family: FamilyContext, skip: Skip): Promise<string | null> {
   // Don't ask for a passphrase just for this.
   if (asksForPassphrase(family.settings)) return null
-  const status = await catchExpected(readOwnStatus(family, skip))
-  return status instanceof LockstepError ? null : describeStopped(family, leftStopped(status))
+  const status = await catchExpected(readFamilyStatus(family, skip))
+  return status instanceof LockstepError
+    ? null
+    : describeStopped(family, regionsLeftStopped(status))
 }
 
 /** Returns the Regions that are stopped, except those in which another run is still at work. */
-function leftStopped({ regions }: Status): RegionName[] {
+function regionsLeftStopped({ regions }: Status): RegionName[] {
   return regions.filter(({ stopped, inUse }) => stopped && !inUse).map(({ region }) => region)
 }
 
-async function readOwnStatus(family: FamilyContext, given: Skip): Promise<Status> {
-  const { allRegions, skip } = await readFamily(family, given)
+async function readFamilyStatus(family: FamilyContext, requestedSkip: Skip): Promise<Status> {
+  const { allRegions, skip } = await readFamily(family, requestedSkip)
   return computeStatus(family, allRegions, skip)
 }

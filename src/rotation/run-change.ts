@@ -23,7 +23,7 @@ import { unchangedResult } from '../family/results/command-result.js'
 import { needsOf } from '../family/results/findings.js'
 import { SessionPool } from '../hsm/api/session-pool.js'
 import { type ConvergeResult, converge } from './apply/converge.js'
-import { askAgain, readPasswords } from './apply/read-passwords.js'
+import { readPasswords, repromptPassword } from './apply/read-passwords.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './model/change.js'
 import type { ChangeKind } from './model/change-kind.js'
 import { affectsApplications, rulesOf } from './model/change-rules.js'
@@ -45,12 +45,12 @@ export async function runChange(
   kind: ChangeKind,
   request: ChangeRequest,
 ): Promise<ChangeResult> {
-  return askAndApply(await planChange(family, kind, request))
+  return confirmAndApply(await planChange(family, kind, request))
 }
 
 /**
  * Plans a change. The plan's `sessions` stay open, because starting a utility is slow. So pass it to
- * `askAndApply`, or close them.
+ * `confirmAndApply`, or close them.
  * @param alreadyRead the Regions, if the caller has read them to decide on this change. If a state
  * has been written since, the run stops before it changes any HSM.
  */
@@ -60,7 +60,7 @@ export async function planChange(
   request: ChangeRequest,
   alreadyRead?: RegionsByName,
 ): Promise<PlannedChange> {
-  const { allRegions, skip } = await readFor(
+  const { allRegions, skip } = await readRegionsToChange(
     family,
     kind,
     request.skip ?? Skip.NOTHING,
@@ -86,15 +86,18 @@ export async function planChange(
   }
 }
 
-async function readFor(
+async function readRegionsToChange(
   family: FamilyContext,
   kind: ChangeKind,
-  given: Skip,
+  requestedSkip: Skip,
   alreadyRead?: RegionsByName,
 ): Promise<FamilySnapshot> {
   if (alreadyRead || !rulesOf(kind).skipsLost)
-    return { allRegions: alreadyRead ?? (await readRegions(family, given)), skip: given }
-  const { allRegions, skip } = await readFamily(family, given)
+    return {
+      allRegions: alreadyRead ?? (await readRegions(family, requestedSkip)),
+      skip: requestedSkip,
+    }
+  const { allRegions, skip } = await readFamily(family, requestedSkip)
   return { allRegions: withoutLostRegions(allRegions, skip), skip }
 }
 
@@ -103,23 +106,23 @@ async function readFor(
  * @param isConfirmed whether an earlier answer covers this plan, so that nobody is asked again
  * @throws {LockstepError} as `runChange` does
  */
-export async function askAndApply(
+export async function confirmAndApply(
   plan: PlannedChange,
   { isConfirmed } = { isConfirmed: false },
 ): Promise<ChangeResult> {
   const { family, kind, request, allRegions } = plan
   try {
-    const reason = plan.blocker ? null : request.blockerElsewhere?.()
+    const reason = plan.blocker ? null : request.otherFamilyBlocker?.()
     if (reason) {
       const blocked = resultWithoutChange(family, allRegions, 'blocked', request.skip)
       // Applications that are stopped don't wait for another family. All else does, so there is no step.
       if (!blocked.status.regions.some(({ stopped }) => stopped)) return { ...blocked, reason }
     }
-    const isYes = isConfirmed || (await request.confirm([plan.summary]))
+    const isApproved = isConfirmed || (await request.confirm([plan.summary]))
     // A dry run ends here, so it doesn't read the passwords that a person gives, test the
     // permission to write the applications' secrets, or run a hook.
-    if (!isYes || request.dryRun || plan.blocker) return resultOfUnappliedPlan(plan)
-    await requireKnownOutage(plan)
+    if (!isApproved || request.dryRun || plan.blocker) return resultOfUnappliedPlan(plan)
+    await requireOutageAcknowledged(plan)
     const result = await applyPlan(plan)
     if (result !== null) return result
   } finally {
@@ -132,7 +135,7 @@ export async function askAndApply(
  * A script's `--yes` was written before the failover. So it may rotate, or stop a Region that has the
  * traffic, only together with a `--skip` that names the lost Regions.
  */
-async function requireKnownOutage({
+async function requireOutageAcknowledged({
   family,
   kind,
   request,
@@ -191,38 +194,41 @@ async function applyPlan(plan: PlannedChange): Promise<ChangeResult | null> {
   // Testing that a secret is writable sends a real put, and some deployments react to every put.
   // So the test comes only after the plan was confirmed.
   const secrets = expectedStages(plan).flat().flatMap(outdatedSecrets)
-  const first = readPasswords(plan)
-  await settleAll<unknown>([...secrets.map((secret) => secret.requireWritable()), first])
+  const passwordsRead = readPasswords(plan)
+  await settleAll<unknown>([...secrets.map((secret) => secret.requireWritable()), passwordsRead])
 
-  let given = await first
-  const converged = await withReprompt(family.io, async (typo) => {
-    if (typo !== null) given = await askAgain(plan, given, typo)
-    if (family.settings.alternate && given.current.length < plan.sources.current.length) return null
+  let givenPasswords = await passwordsRead
+  const convergeResult = await withReprompt(family.io, async (typo) => {
+    if (typo !== null) givenPasswords = await repromptPassword(plan, givenPasswords, typo)
+    if (family.settings.alternate && givenPasswords.current.length < plan.sources.current.length)
+      return null
     // `--retry` allows only one more try. The admin logs in last, so if the admin's password was
     // mistyped, the users' refused passwords have had that try already.
-    const spent = typo?.code === 'ADMIN_REFUSED' && { retry: false }
-    return converge({ ...plan, request: { ...plan.request, ...spent } }, given)
+    const withoutRetry = typo?.code === 'ADMIN_REFUSED' && { retry: false }
+    return converge({ ...plan, request: { ...plan.request, ...withoutRetry } }, givenPasswords)
   })
-  return converged && resultOf(plan, converged)
+  return convergeResult && toChangeResult(plan, convergeResult)
 }
 
-function resultOf(
+function toChangeResult(
   plan: PlannedChange,
-  { unreleased, seen, ...ended }: ConvergeResult,
+  { releaseErrors, seen, ...runResult }: ConvergeResult,
 ): ChangeResult {
   const { family, request, allRegions } = plan
-  const { error, findings, stopped } = ended
+  const { error, findings, stopped } = runResult
   // If another run has taken over, this run's copy of the state is outdated, and its operator
   // shouldn't be told to resume. But a stage that has failed and is still stopped matters more.
-  const errors = stopped.length > 0 ? [error] : [error, ...unreleased.values()]
-  const takeover = errors.find((one) => one?.code === 'IN_USE')
+  const errors = stopped.length > 0 ? [error] : [error, ...releaseErrors.values()]
+  const takeover = errors.find((candidate) => candidate?.code === 'IN_USE')
   if (takeover)
     throw takeover.withRemedy({
       instruction: 'See how far it is:',
       command: family.command('status'),
     })
 
-  const unreachable = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
+  const unreachable = new Map(
+    [...releaseErrors].filter(([, { code }]) => code === 'AWS_UNREACHABLE'),
+  )
   const regions = new Map([...allRegions, ...unreachable])
   const status = computeStatus(family, regions, request.skip, seen)
   const inputs = stepInputs(family, regions, request.skip, {
@@ -241,7 +247,7 @@ function resultOf(
     family: status.family,
     outcome: error ? 'paused' : outcome,
     changed: true,
-    ...ended,
+    ...runResult,
     plan: plan.summary,
     working: regionsWhere(status, (condition) => condition === 'works'),
     status,

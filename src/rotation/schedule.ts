@@ -17,10 +17,10 @@ import { hasSameDecision, isUnfinished, mergeHistories } from '../family/state/h
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import type { ChangeRequest, ChangeResult } from './model/change.js'
-import { askAndApply, planChange, resultWithoutChange } from './run-change.js'
+import { confirmAndApply, planChange, resultWithoutChange } from './run-change.js'
 
 /** What a job may ask for. Only a person may take a running lease, or retry a refused password. */
-export type JobRequest = Pick<ChangeRequest, 'reason' | 'dryRun' | 'confirm' | 'blockerElsewhere'>
+export type JobRequest = Pick<ChangeRequest, 'reason' | 'dryRun' | 'confirm' | 'otherFamilyBlocker'>
 
 /**
  * How many jobs in a row may fail before a person must step in. A job may be killed before it has
@@ -44,7 +44,7 @@ const MAX_EARLY_MS = 60 * 60_000
  */
 export async function rotateIfDue(
   family: FamilyContext,
-  { reason, dryRun, confirm, blockerElsewhere = () => null }: JobRequest,
+  { reason, dryRun, confirm, otherFamilyBlocker = () => null }: JobRequest,
 ): Promise<ChangeResult> {
   const { name, everyMs } = family.settings
   if (everyMs === undefined) {
@@ -57,22 +57,22 @@ export async function rotateIfDue(
   const { allRegions, skip } = await readFamily(family, Skip.NOTHING)
   const status = computeStatus(family, allRegions, skip)
   const next = nextStep(family, allRegions, skip, { needs: [{ needs: 'rotation' }] })
-  function withoutChange(outcome: Outcome, why: string): ChangeResult {
-    return { ...resultWithoutChange(family, allRegions, outcome, skip), reason: why, next }
+  function withoutChange(outcome: Outcome, explanation: string): ChangeResult {
+    return { ...resultWithoutChange(family, allRegions, outcome, skip), reason: explanation, next }
   }
 
   // Only `status` has an outage whose Regions have left lockstep.yaml, and only `skip` one whose Region
   // has a readable state, but another error.
   if (status.outage || skip.lost.length > 0) {
-    const why = `it's failed over from ${formatList(status.outage?.lost ?? skip.lost)}`
-    return withoutChange('on-hold', why)
+    const explanation = `it's failed over from ${formatList(status.outage?.lost ?? skip.lost)}`
+    return withoutChange('on-hold', explanation)
   }
-  requireReadAndFree(status, next, family.clock.now())
+  requireReadableAndUnleased(status, next, family.clock.now())
   const states = readableRegions(allRegions).map(({ state }) => state.document)
   const attempts = Math.max(...states.map((state) => state.attempts))
   const isResuming = states.some(isUnfinished)
 
-  const blocker = findBlocker(status, states)
+  const blocker = findJobBlocker(status, states)
   if (blocker !== null) return withoutChange('blocked', blocker)
   const earlyMs = Math.min(everyMs * EARLY_FRACTION, MAX_EARLY_MS)
   if (!isResuming && status.dueAt && family.clock.now() < Date.parse(status.dueAt) - earlyMs) {
@@ -82,10 +82,10 @@ export async function rotateIfDue(
   if (attempts >= MAX_ATTEMPTS)
     return withoutChange('blocked', `${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
 
-  const request = { attempt: attempts + 1, reason, dryRun, confirm, blockerElsewhere }
+  const request = { attempt: attempts + 1, reason, dryRun, confirm, otherFamilyBlocker }
   const kind = isResuming ? repairKind() : rotationKind()
   const plan = await planChange(family, kind, request, allRegions)
-  if (plan.summary.risk === null) return askAndApply(plan)
+  if (plan.summary.risk === null) return confirmAndApply(plan)
   await plan.sessions.close()
   const { stops, down } = plan.summary.risk
   return withoutChange(
@@ -99,7 +99,11 @@ export async function rotateIfDue(
  * then: that Region may know a later decision, and that run may make one. Only a person takes a
  * killed run's lease before it has expired.
  */
-function requireReadAndFree({ family, regions }: Status, next: Step | null, now: number): void {
+function requireReadableAndUnleased(
+  { family, regions }: Status,
+  next: Step | null,
+  now: number,
+): void {
   for (const { error, inUse, killed } of regions) {
     if (error) throw new LockstepError(error.code, error.text, next)
     if (killed && unlessExpired(killed, now)) {
@@ -120,16 +124,18 @@ function requireReadAndFree({ family, regions }: Status, next: Step | null, now:
 }
 
 /** Returns why a job must leave the family to a person, due or not. Null if the job may go on. */
-function findBlocker(status: Status, states: readonly RegionState[]): string | null {
+function findJobBlocker(status: Status, states: readonly RegionState[]): string | null {
   const history = mergeHistories(states)
   const unfinished = states.filter(isUnfinished)
   if (unfinished.length > 0) {
     // Resume only if a job's decision is still the latest. A person may have made a newer decision
     // while skipping the Region in which the job had stopped.
-    const isOfJob = unfinished.every(
+    const wasBegunByJob = unfinished.every(
       (state) => state.attempts > 0 && hasSameDecision(state, history),
     )
-    return isOfJob ? null : 'a change is unfinished that a person began, or took over from a job'
+    return wasBegunByJob
+      ? null
+      : 'a change is unfinished that a person began, or took over from a job'
   }
   if (status.state === 'empty') {
     // A first rotation needs the current password from a secret. Without it, there would be no

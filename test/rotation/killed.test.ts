@@ -3,7 +3,7 @@
 import { expect, jest, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { renderPlans } from '../../src/cli/views/plan.js'
-import { questionAbout } from '../../src/cli/views/plan-wording.js'
+import { planQuestion } from '../../src/cli/views/plan-wording.js'
 import { renderStatus } from '../../src/cli/views/status.js'
 import { killedLease, liveLease } from '../../src/family/state/lease.js'
 import { rotateIfDue } from '../../src/rotation/schedule.js'
@@ -36,7 +36,7 @@ test("a person isn't asked to take over, but still waits for a write in flight",
   expect(world.runs(US)).toBe(true)
   const plans = world.plans.slice(-1)
   expect(plans[0]?.wait).not.toBeNull()
-  expect(questionAbout(plans)).not.toMatch(/take over/i)
+  expect(planQuestion(plans)).not.toMatch(/take over/i)
   expect(textOf(renderPlans(plans).flat())).toMatch(/before-change is still running/)
 })
 

@@ -4,7 +4,7 @@ import { Families } from '../../src/family/context/families.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import type { CommandResult } from '../../src/family/results/command-result.js'
 import type { ChangeResult } from '../../src/rotation/model/change.js'
-import { type AllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
+import { type RotateAllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
 import { isHook } from '../world/calls.js'
 import { US } from '../world/layout.js'
 import type { Process } from '../world/process.js'
@@ -28,7 +28,7 @@ export interface ScenarioContext {
 export async function rotateWithNeighbor(
   { world, random, checker }: ScenarioContext,
   family: FamilyContext,
-  request: AllRequest & { skip: Skip; neighbor?: 'before' | 'after' | undefined },
+  request: RotateAllRequest & { skip: Skip; neighbor?: 'before' | 'after' | undefined },
 ): Promise<ChangeResult> {
   const { pid } = family.clock as Process
   const [neighbor, neighborFamily] = await openNeighbor(world)

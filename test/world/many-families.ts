@@ -7,7 +7,7 @@ import {
   openFamily,
 } from '../../src/family/context/family.js'
 import type { ClusterSettings, FamilySettings } from '../../src/family/settings/settings.js'
-import { type AllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
+import { type RotateAllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
 import { EU, type Layout, US, USER } from './layout.js'
 import { World } from './world.js'
 
@@ -67,7 +67,7 @@ export function manyFamilies(clustersOf: Record<string, number[]>, layout: Layou
     return Families.open(names, openOne, skip)
   }
 
-  function run(request: Partial<AllRequest> & { skip?: Skip } = {}, names = familyNames) {
+  function run(request: Partial<RotateAllRequest> & { skip?: Skip } = {}, names = familyNames) {
     return world.run(async (worldFamily) =>
       rotateAll(await open(worldFamily, names, request.skip), {
         confirm: world.confirm,

@@ -27,14 +27,14 @@ export function planHeadline(plan: PlanSummary): string {
   const { kind, blocker, family } = plan
   if (blocker) return `Can't ${verbOf(plan)} ${family} yet`
   const ofUsers = ` of ${summarizeUsers(plan.users)}`
-  const action = `${actionOf(plan, ofUsers)} (${family})`
+  const action = `${describePlanAction(plan, ofUsers)} (${family})`
   return kind === 'failover' || kind === 'failback'
-    ? `${jointHeadline([plan])}: ${action}`
+    ? `${batchHeadline([plan])}: ${action}`
     : capitalize(action)
 }
 
 /** Returns the title above several plans of one command. Only a failover can have nothing but starts. */
-export function jointHeadline(plans: readonly PlanSummary[]): string {
+export function batchHeadline(plans: readonly PlanSummary[]): string {
   const [first] = plans
   if (first === undefined || first.kind === 'failover') return 'Fail over'
   const returning = formatList([...new Set(plans.flatMap((plan) => plan.returning))])
@@ -46,7 +46,7 @@ export function jointHeadline(plans: readonly PlanSummary[]): string {
  * Says what a plan would do to the passwords, as a phrase in lower case.
  * @param ofUsers such as ` of app_crypto`. A table's cell has no room for that.
  */
-export function actionOf(
+export function describePlanAction(
   { kind, stages, finishes, restartsAll, password }: PlanSummary,
   ofUsers = '',
 ): string {
@@ -60,21 +60,21 @@ export function actionOf(
 }
 
 /** Says what `--start` would do for a cluster, as a phrase in lower case. */
-export function startAction({ creates, restores, backupAt }: StartPlan): string {
+export function describeStartAction({ creates, restores, backupAt }: StartPlan): string {
   if (creates === 0) return 'set the current password'
   const backup = restores && backupAt ? ` from the backup of ${formatDay(backupAt)}` : ''
   return `create ${pluralize(creates, 'HSM')}${backup} (about ${formatDuration(creates * USUAL_HSM_CREATION_MS)})`
 }
 
 /** Returns the one question that follows plans, or null if each of them has a blocker. */
-export function questionAbout(
+export function planQuestion(
   plans: readonly PlanSummary[],
   starts: readonly StartPlan[] = [],
 ): string | null {
-  const possible = plans.filter(({ blocker }) => blocker === null)
-  if (possible.length + starts.length === 0) return null
-  const verb = possible[0] ? verbOf(possible[0]) : VERBS.failover
-  const takesOver = possible.some((plan) => plan.takesOver.length > 0)
+  const unblockedPlans = plans.filter(({ blocker }) => blocker === null)
+  if (unblockedPlans.length + starts.length === 0) return null
+  const verb = unblockedPlans[0] ? verbOf(unblockedPlans[0]) : VERBS.failover
+  const takesOver = unblockedPlans.some((plan) => plan.takesOver.length > 0)
   return takesOver ? `Take over from the other run, and ${verb}?` : `${capitalize(verb)}?`
 }
 

@@ -23,11 +23,11 @@ import { listProblems } from './findings.js'
 import { shortCallerName } from './history.js'
 import { describeNotes, describePlannedWait } from './plan-notes.js'
 import {
-  actionOf,
-  jointHeadline,
+  batchHeadline,
+  describePlanAction,
+  describeStartAction,
   planHeadline,
-  questionAbout,
-  startAction,
+  planQuestion,
 } from './plan-wording.js'
 
 /** A plan makes no login, so it can't know whether a person has changed the password. */
@@ -77,45 +77,47 @@ export function renderPlans(
   starts: readonly StartPlan[] = [],
   verbose = false,
 ): Block[] {
-  if (!verbose && plans.length + starts.length > 1) return renderJointPlan(plans, starts)
+  if (!verbose && plans.length + starts.length > 1) return renderBatchPlan(plans, starts)
   return paragraphs(
     ...plans.map((plan) => renderPlan(plan, verbose)),
-    starts.length > 0 && renderJointPlan([], starts),
+    starts.length > 0 && renderBatchPlan([], starts),
   )
 }
 
-function renderJointPlan(plans: readonly PlanSummary[], starts: readonly StartPlan[]): Block[] {
+function renderBatchPlan(plans: readonly PlanSummary[], starts: readonly StartPlan[]): Block[] {
   // If nothing can be done, the last screen says why.
-  if (questionAbout(plans, starts) === null) return []
+  if (planQuestion(plans, starts) === null) return []
   const rows = [
-    ...plans.flatMap(jointRows),
-    ...starts.map((start) => [start.family, start.cluster.region, startAction(start)]),
+    ...plans.flatMap(batchRows),
+    ...starts.map((start) => [start.family, start.cluster.region, describeStartAction(start)]),
   ]
   return paragraphs(
-    [new Headline(null, jointHeadline(plans)), ...listProblems(plans, describeRisk)],
+    [new Headline(null, batchHeadline(plans)), ...listProblems(plans, describeRisk)],
     new Table(['Family', 'Region', 'What', 'Downtime'], rows),
     new Facts(...sharedFacts(plans, starts)),
-    listProblems([...plans, ...starts], (one) =>
-      'cluster' in one ? warningsOnStart(one) : warningsOn(one),
+    listProblems([...plans, ...starts], (plan) =>
+      'cluster' in plan ? warningsOnStart(plan) : warningsOn(plan),
     ),
   )
 }
 
 /** A family has one row, unless the downtime differs between its Regions. */
-function jointRows(plan: PlanSummary): Row[] {
+function batchRows(plan: PlanSummary): Row[] {
   const { family, stages, returning, blocker } = plan
   if (blocker) return [[family, '-', paint('failed', `nothing: ${blocker.text.headline}`)]]
-  if (stages.length === 0) return [[family, returning.join(', ') || '-', actionOf(plan), 'none']]
-  const action = plan.kind === 'rotate' ? `rotate ${summarizeUsers(plan.users)}` : actionOf(plan)
+  if (stages.length === 0)
+    return [[family, returning.join(', ') || '-', describePlanAction(plan), 'none']]
+  const action =
+    plan.kind === 'rotate' ? `rotate ${summarizeUsers(plan.users)}` : describePlanAction(plan)
   const downtimes = groupBy(stages.flat(), (change) => downtimeOf(change, plan))
-  return [...downtimes].map(([downtime, alike], at) => {
+  return [...downtimes].map(([downtime, changes], index) => {
     const names = stages.map((stage) =>
       stage
-        .filter((change) => alike.includes(change))
+        .filter((change) => changes.includes(change))
         .map(({ region, clusters }) => (clusters.length > 0 ? region : `${region} (cold)`)),
     )
     const order = names.flatMap((stage) => formatList(stage) || []).join(', then ')
-    return [at === 0 ? family : '', order, at === 0 ? action : '', DOWNTIMES[downtime]]
+    return [index === 0 ? family : '', order, index === 0 ? action : '', DOWNTIMES[downtime]]
   })
 }
 
@@ -200,8 +202,8 @@ export function accountFact(simulated: boolean, names: readonly string[]): Fact 
 function warningsOn(plan: PlanSummary): Marked[] {
   const { regions, blocker, notes, wait, takesOver, killedRuns, hooks } = plan
   // The plan's own blocker follows as the command's error.
-  const blockers = regions.flatMap((one) =>
-    one.blocker && one.blocker.message !== blocker?.message ? one.blocker : [],
+  const blockers = regions.flatMap((region) =>
+    region.blocker && region.blocker.message !== blocker?.message ? region.blocker : [],
   )
   if (blocker) return blockers.map(({ text }) => problem('failed', text.headline))
   return warnings(
@@ -222,7 +224,9 @@ function describeManualStop(plan: PlanSummary): Message | null {
   const pause = stages.findIndex((stage) => stage.some(({ region }) => region === pauseBefore))
   const toStop = stages
     .slice(0, pause < 0 ? undefined : pause)
-    .map((stage) => stage.flatMap((one) => (downtimeOf(one, plan) === 'by-hand' ? one.region : [])))
+    .map((stage) =>
+      stage.flatMap((change) => (downtimeOf(change, plan) === 'by-hand' ? change.region : [])),
+    )
     .filter((stage) => stage.length > 0)
   if (toStop.length === 0) return null
   const [, second] = toStop

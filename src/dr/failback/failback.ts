@@ -28,7 +28,7 @@ import type { SyncedKey } from '../../key-sync/sync-keys.js'
 import { confirmBatch, planBatch, replanAndApply } from '../../rotation/batch-plan.js'
 import type { RepairOptions } from '../../rotation/kinds/repair.js'
 import type { ChangeRequest, ChangeResult } from '../../rotation/model/change.js'
-import { inputsOf } from '../../rotation/model/remedies.js'
+import { stepInputsOfChange } from '../../rotation/model/remedies.js'
 import { type PlannedChange, planChange } from '../../rotation/run-change.js'
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import { adviceAfterFailback } from './after-failback.js'
@@ -157,7 +157,7 @@ function concludeFailback(
     }))
   const keys = rejoin.syncs.toReversed().flatMap((sync) => sync.keys)
   const next = changed
-    ? toStep(adviceAfterFailback(inputsOf(plan), change), plan.family)
+    ? toStep(adviceAfterFailback(stepInputsOfChange(plan), change), plan.family)
     : change.next
   const findings = [
     ...change.findings,

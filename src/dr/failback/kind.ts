@@ -19,8 +19,8 @@ import {
   storedHistory,
 } from '../../rotation/model/change-context.js'
 import type { ChangeKind, RejoinHandler } from '../../rotation/model/change-kind.js'
-import { failOverIfLost, familyStep } from '../../rotation/model/remedies.js'
-import { hasNoLogin, hasStages } from '../../rotation/plan/stages.js'
+import { failoverStepIfLost, familyNextStep } from '../../rotation/model/remedies.js'
+import { hasStages, lacksWorkingLogin } from '../../rotation/plan/stages.js'
 
 interface FailbackOptions extends RepairOptions {
   /** The outage that `rejoin` ends. */
@@ -43,16 +43,17 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
         throw new LockstepError(
           'IN_USE',
           'another run has just failed over or back',
-          familyStep(context),
+          familyNextStep(context),
         )
       repair.requireReady(context, given)
     },
     needsNoChange: (context, listed, choice) => needsNoChange(context, listed, choice, options),
     remedyForUnusableRegion(context, unusable) {
       const { name, mayBeLost } = unusable
-      if (!mayBeLost || !rejoin.returning.includes(name)) return failOverIfLost(context, unusable)
+      if (!mayBeLost || !rejoin.returning.includes(name))
+        return failoverStepIfLost(context, unusable)
       const otherRegions = context.regions.filter(({ region }) => region.name !== name)
-      return familyStep({ ...context, regions: otherRegions })
+      return familyNextStep({ ...context, regions: otherRegions })
     },
     // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
     toRepeat: { kind: 'failback', flags },
@@ -76,7 +77,7 @@ function needsNoChange(
   // If a family was never rotated, its secrets' password needs no adoption, unless a person asks
   // for one.
   const history = currentPasswords.length > 0 ? choice.history : storedHistory(context)
-  if (hasNoLogin(context, listed)) return false
+  if (lacksWorkingLogin(context, listed)) return false
   const { needsRepair } = CONDITIONS[conditionInChange(context, listed)]
   if (clusters.length === 0 || rejoin.returning.includes(region.name))
     return isUpToDate(family, region, history) && !needsRepair

@@ -27,7 +27,7 @@ import type { BatchPlan } from '../../rotation/batch-plan.js'
 import { replanAndApply } from '../../rotation/batch-plan.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../../rotation/model/change.js'
 import type { PlannedChange } from '../../rotation/run-change.js'
-import { askAndApply, planChange } from '../../rotation/run-change.js'
+import { confirmAndApply, planChange } from '../../rotation/run-change.js'
 import type { ClusterStartResult } from './cold-start.js'
 import { failoverKind } from './kind.js'
 import {
@@ -308,7 +308,7 @@ function works(health: TimedRegionHealth): boolean {
  */
 function applyAfterStart(plan: PlannedChange, mayStopWorking: boolean): Promise<ChangeResult> {
   const { notes, takesOver } = plan.summary
-  return askAndApply(plan, {
+  return confirmAndApply(plan, {
     isConfirmed: notes.length + takesOver.length === 0 && !mayStopWorking,
   })
 }

@@ -86,8 +86,8 @@ async function requireNoNewHsm(
   cluster: ActiveClusterWithState,
 ): Promise<void> {
   const known = hsmIdsOf(cluster.targets)
-  const listed = await family.listClusters(cluster.region)
-  const hsms = listed.find(({ clusterId }) => clusterId === cluster.clusterId)?.hsms ?? []
+  const listedRegion = await family.listClusters(cluster.region)
+  const hsms = listedRegion.find(({ clusterId }) => clusterId === cluster.clusterId)?.hsms ?? []
   const added = hsms.find(({ hsmId }) => !known.includes(hsmId))
   if (added === undefined) return
   throw new LockstepError(

@@ -22,8 +22,8 @@ import type { RegionGoal } from './goal.js'
 import { logInAgain, requireUnlocked } from './health-checks.js'
 import { shareKeysAgain } from './keys.js'
 import { publish } from './publish.js'
-import { KEEP_TRYING_MS } from './retries.js'
-import { prepareStart } from './returning-regions.js'
+import { RETRY_LIMIT_MS } from './retries.js'
+import { prepareRejoinStart } from './returning-regions.js'
 import { inEachRegion, inPhase, isBeingChanged, type StageRun } from './run.js'
 import { recordRestart } from './state-writes.js'
 
@@ -52,14 +52,14 @@ export async function renewCredentials(
   if (!stopsWorking && family.settings.hooks['after-change'] === undefined) return
   for (const { region } of goals) {
     const scope = family.scopeOf(region.name)
-    const leftMs = await catchExpected(family.aws.renewCredentials(scope))
-    if (leftMs instanceof LockstepError) {
-      if (!isUrgent) throw leftMs
-    } else if (leftMs < MIN_CREDENTIALS_MS && stopsWorking && !rulesOf(kind).isEmergency) {
+    const remainingMs = await catchExpected(family.aws.renewCredentials(scope))
+    if (remainingMs instanceof LockstepError) {
+      if (!isUrgent) throw remainingMs
+    } else if (remainingMs < MIN_CREDENTIALS_MS && stopsWorking && !rulesOf(kind).isEmergency) {
       throw new LockstepError(
         'AWS_SIGN_IN_FAILED',
         new Message(
-          `your AWS credentials end in ${formatDuration(leftMs)}, too soon to stop ${region.name}`,
+          `your AWS credentials end in ${formatDuration(remainingMs)}, too soon to stop ${region.name}`,
           describeCredentialSource(scope),
         ),
         "lockstep can't renew them, so sign in to AWS again.",
@@ -105,7 +105,7 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
   const { family, goals, kind, retries } = stage
   await inEachRegion(stage, toPublish, { phase: 'publish' }, (goal) => publish(stage, goal))
   const stopped = goals.filter(isStopped)
-  for (const one of stopped) await inEachRegion(stage, [one], null, (goal) => restart(stage, goal))
+  for (const goal of stopped) await inEachRegion(stage, [goal], null, () => restart(stage, goal))
   // A hook that keeps failing must not hold up the other Regions, so they have all had a call by now.
   for (const goal of stopped) await repeatFailedHook(stage, goal)
   retries.disable(regionNames(goals))
@@ -137,7 +137,7 @@ async function repeatFailedHook(stage: StageRun, goal: RegionGoal): Promise<void
     const error = stage.failures.get(goal)
     if (!(error instanceof HookFailure) || error.hasTimedOut) return
     spentMs += error.tookMs + pauseMs
-    if (spentMs > KEEP_TRYING_MS) return
+    if (spentMs > RETRY_LIMIT_MS) return
     await stage.retries.pauseAfter(error, pauseMs)
     stage.failures.delete(goal)
     await inEachRegion(stage, [goal], null, async () => {
@@ -153,7 +153,7 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
   const region = goal.region.name
   // A stage can fail before `before-change` has reached a Region. Leave its applications alone then.
   if (!progress.needNoRestart.has(region)) {
-    await prepareStart(stage, goal)
+    await prepareRejoinStart(stage, goal)
     // Applications can lock their user as they start, so only a later login shows that they work.
     progress.lastProbe.delete(region)
     const { wasInterrupted } = family.io
@@ -186,8 +186,8 @@ async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promi
   stage.progress.needNoRestart.delete(region)
   try {
     // Signing in for the hook may need AWS.
-    await retries.withBackoff(region, async (isRepeated) => {
-      if (isRepeated) await leases.confirm([region])
+    await retries.withBackoff(region, async (isRetry) => {
+      if (isRetry) await leases.confirm([region])
       await inPhase(stage, { phase: name, region }, () => family.hooks.run(name, scope))
     })
   } catch (error) {

@@ -35,7 +35,7 @@ import {
 } from '../model/change-context.js'
 import { affectsApplications } from '../model/change-rules.js'
 import { chooseDowntime } from '../model/downtime.js'
-import { inactiveToSet } from '../plan/inactive-user.js'
+import { inactiveUsersToSet } from '../plan/inactive-user.js'
 import type { Plan, RegionPlan } from '../plan/plan.js'
 import type { RegionGoal } from './goal.js'
 
@@ -63,12 +63,12 @@ interface LeasedPlan extends Plan {
 }
 
 /** What the kind of change has chosen, and the current passwords that it has confirmed for that. */
-interface ConfirmedChoice extends DesiredPasswords {
+interface ConfirmedPasswords extends DesiredPasswords {
   readonly confirmed: readonly ConfirmedCredential[]
 }
 
 /** The passwords that a Region's applications have, and the results of logging in with them. */
-interface PublishedCredentials {
+interface PublishedLogins {
   readonly credentials: readonly Credential[]
   /** Whether there is a password for every user, and every target has accepted each of them. */
   readonly isAccepted: boolean
@@ -83,85 +83,93 @@ interface PublishedCredentials {
  * have. Only refusals are written to the state.
  * @throws {LockstepError} what the kind throws, such as `PASSWORD_UNKNOWN` or `LOGIN_REFUSED`
  */
-export async function buildGoals(plan: LeasedPlan, given: GivenPasswords): Promise<RunGoals> {
+export async function buildGoals(
+  plan: LeasedPlan,
+  givenPasswords: GivenPasswords,
+): Promise<RunGoals> {
   const { kind } = plan
   // The plan has asked this too, but a secret may have changed while a person was reading it.
-  kind.requireReady(plan, given)
-  const confirmed = await kind.confirmCurrent(plan, given)
-  let choice = { ...kind.choose(plan, given, confirmed), confirmed }
-  const tried = await settleAll(
-    plan.regions.map(async (planned) => ({
-      planned,
-      published: await tryPublished(plan, planned, choice),
+  kind.requireReady(plan, givenPasswords)
+  const confirmed = await kind.confirmCurrent(plan, givenPasswords)
+  let desiredPasswords = { ...kind.choose(plan, givenPasswords, confirmed), confirmed }
+  const probedRegions = await settleAll(
+    plan.regions.map(async (regionPlan) => ({
+      regionPlan,
+      logins: await tryPublished(plan, regionPlan, desiredPasswords),
     })),
   )
   // These logins may have changed which Regions are left alone.
-  kind.requireReady(plan, given)
+  kind.requireReady(plan, givenPasswords)
 
   const goals: RegionGoal[] = []
   const acceptedAtStart: RegionName[] = []
-  for (const { planned, published } of tried) {
-    const generation = choice.byRegion.get(planned.region.name)
-    const wasExamined = planned.expected.length > 0
-    if (generation && wasExamined && !kind.needsNoChange(plan, planned, choice)) {
-      choice = { ...choice, history: withOwnPasswords(plan, planned, published, choice.history) }
-      goals.push(goalOf(plan, planned, generation, published, choice))
+  for (const { regionPlan, logins } of probedRegions) {
+    const generation = desiredPasswords.byRegion.get(regionPlan.region.name)
+    const wasExamined = regionPlan.expected.length > 0
+    if (generation && wasExamined && !kind.needsNoChange(plan, regionPlan, desiredPasswords)) {
+      desiredPasswords = {
+        ...desiredPasswords,
+        history: withOriginalPasswords(plan, regionPlan, logins, desiredPasswords.history),
+      }
+      goals.push(buildGoal(plan, regionPlan, generation, logins, desiredPasswords))
     }
-    if (published.isAccepted && planned.clusters.length > 0)
-      acceptedAtStart.push(planned.region.name)
+    if (logins.isAccepted && regionPlan.clusters.length > 0)
+      acceptedAtStart.push(regionPlan.region.name)
   }
-  const firstAdopted = storedHistory(plan).decisions.length === 0 ? choice.adopted : undefined
-  return { history: choice.history, firstAdopted, goals, acceptedAtStart }
+  const firstAdopted =
+    storedHistory(plan).decisions.length === 0 ? desiredPasswords.adopted : undefined
+  return { history: desiredPasswords.history, firstAdopted, goals, acceptedAtStart }
 }
 
 /** Finds out which passwords a Region's applications have, and whether its clusters accept them. */
 async function tryPublished(
   plan: LeasedPlan,
-  planned: RegionPlan,
-  choice: ConfirmedChoice,
-): Promise<PublishedCredentials> {
+  regionPlan: RegionPlan,
+  desiredPasswords: ConfirmedPasswords,
+): Promise<PublishedLogins> {
   const { settings } = plan.family
-  const { region, expected } = planned
+  const { region, expected } = regionPlan
   if (!affectsApplications(plan.kind)) return { credentials: [], isAccepted: false, results: [] }
   const published = publishedCredentials(settings, region)
   // Where nothing will be set, a login is only of use after a refusal, with `--retry`.
-  if (expected.length === 0 && !isRefusing(conditionInChange(plan, planned)))
+  if (expected.length === 0 && !isRefusing(conditionInChange(plan, regionPlan)))
     return { credentials: published, isAccepted: false, results: [] }
   if (region.secrets.some(({ credential }) => credential !== null))
-    return tryLogins(plan, planned, choice.history, published)
+    return tryLogins(plan, regionPlan, desiredPasswords.history, published)
 
   // No secret has a password. Assume that the applications have the password that was just adopted,
   // or else the last one that lockstep gave them.
-  const last = generationById(choice.history, region.state.document.lastPublished)
-  if (choice.adopted) {
+  const last = generationById(desiredPasswords.history, region.state.document.lastPublished)
+  if (desiredPasswords.adopted) {
     const result = await tryLogins(
       plan,
-      planned,
-      choice.history,
-      credentialsOf(settings, choice.adopted),
+      regionPlan,
+      desiredPasswords.history,
+      credentialsOf(settings, desiredPasswords.adopted),
     )
     if (result.isAccepted || last === undefined) return result
   }
-  return tryLogins(plan, planned, choice.history, credentialsOf(settings, last))
+  return tryLogins(plan, regionPlan, desiredPasswords.history, credentialsOf(settings, last))
 }
 
 async function tryLogins(
   { family: { settings }, guard }: LeasedPlan,
-  planned: RegionPlan,
+  regionPlan: RegionPlan,
   history: History,
   credentials: readonly Credential[],
-): Promise<PublishedCredentials> {
+): Promise<PublishedLogins> {
   // In a stopped Region, an unfinished change has probably replaced a password that lockstep knows.
   // Don't try that password, because a failed login counts toward locking the user.
   const toTry = credentials.filter(
-    (credential) => !isStopped(planned) || !isKnownCredential(history, credential),
+    (credential) => !isStopped(regionPlan) || !isKnownCredential(history, credential),
   )
   const results = []
-  for (const cluster of planned.clusters) {
+  for (const cluster of regionPlan.clusters) {
     for (const credential of toTry)
       results.push({ cluster, credential, ...(await guard.tryPassword(cluster, credential)) })
   }
-  const isAccepted = hasAllCredentials(settings, toTry) && results.every((one) => one.isAccepted)
+  const isAccepted =
+    hasAllCredentials(settings, toTry) && results.every((result) => result.isAccepted)
   return { credentials, isAccepted, results }
 }
 
@@ -170,10 +178,10 @@ async function tryLogins(
  * that its stage can be undone. A password that a person has set since then isn't added: it would
  * count as known, and a rollback would replace it without asking.
  */
-function withOwnPasswords(
+function withOriginalPasswords(
   { family: { settings, clock } }: LeasedPlan,
   { region, clusters }: RegionPlan,
-  { credentials, isAccepted }: PublishedCredentials,
+  { credentials, isAccepted }: PublishedLogins,
   history: History,
 ): History {
   if (!isAccepted || clusters.length === 0 || generationWith(history, credentials)) return history
@@ -181,48 +189,51 @@ function withOwnPasswords(
   return withGeneration(history, newGeneration(credentials, 'given', clock.now()))
 }
 
-function goalOf(
+function buildGoal(
   plan: LeasedPlan,
-  planned: RegionPlan,
+  regionPlan: RegionPlan,
   generation: Generation,
-  published: PublishedCredentials,
-  choice: ConfirmedChoice,
+  logins: PublishedLogins,
+  desiredPasswords: ConfirmedPasswords,
 ): RegionGoal {
-  const { region, clusters, listings } = planned
+  const { region, clusters, listings } = regionPlan
   const { settings } = plan.family
   const { kind } = plan
-  const before = region.state.document
+  const stateBefore = region.state.document
   const credentials = credentialsOf(settings, generation)
   // Without a secret, applications get an adopted password only through the hooks. So they must
   // stop and restart even if the HSMs have that password already.
   const delivered = publishedCredentials(settings, region)
-  const tried = published.isAccepted ? { ...planned, probe: 'accepted' as const } : planned
-  const mayHaveAnother = delivered.length > 0 || !published.isAccepted
-  const needsDelivery = mayHaveAnother && losesService(plan, tried, delivered, credentials)
+  const probedRegion = logins.isAccepted
+    ? { ...regionPlan, probe: 'accepted' as const }
+    : regionPlan
+  const mayHaveAnother = delivered.length > 0 || !logins.isAccepted
+  const needsDelivery = mayHaveAnother && losesService(plan, probedRegion, delivered, credentials)
   const downtime = chooseDowntime(kind, {
-    losesService: needsDelivery || losesService(plan, tried, published.credentials, credentials),
+    losesService:
+      needsDelivery || losesService(plan, probedRegion, logins.credentials, credentials),
     hasStopHook: Boolean(settings.hooks['before-change']),
   })
   // A login can replace a write only if the utility addresses single HSMs. A login on a whole
   // cluster doesn't show that each of its HSMs has the password.
-  const trusted =
-    capabilitiesOf(plan.sessions.client.utility).target === 'HSM' ? published.results : []
+  const trustedLogins =
+    capabilitiesOf(plan.sessions.client.utility).target === 'HSM' ? logins.results : []
   return {
     region,
     clusters,
     listings,
     generation,
     credentials,
-    changingKind: changingKindOf(before, storedHistory(plan), choice.history),
-    published: published.credentials,
-    publishedId: publishedGenerationId(plan, planned, published, choice),
-    before,
-    wasRefusing: published.results.some(({ accepted }) => accepted.length === 0),
-    inactiveToSet: inactiveToSet(plan, kind, planned, credentials),
+    changingKind: changingKindOf(stateBefore, storedHistory(plan), desiredPasswords.history),
+    published: logins.credentials,
+    publishedId: publishedGenerationId(plan, regionPlan, logins, desiredPasswords),
+    stateBefore,
+    wasRefusing: logins.results.some(({ accepted }) => accepted.length === 0),
+    inactiveUsersToSet: inactiveUsersToSet(plan, kind, regionPlan, credentials),
     stops: downtime !== 'none',
-    accepted: [...acceptedByWholeClusters(published), ...choice.confirmed],
+    accepted: [...acceptedByWholeClusters(logins), ...desiredPasswords.confirmed],
     needsOnlyLogin: (target, credential) =>
-      trusted.some(
+      trustedLogins.some(
         (result) =>
           includesCredential([result.credential], credential) &&
           result.accepted.some(({ id }) => id === target.id),
@@ -230,7 +241,7 @@ function goalOf(
   }
 }
 
-function acceptedByWholeClusters({ results }: PublishedCredentials): ConfirmedCredential[] {
+function acceptedByWholeClusters({ results }: PublishedLogins): ConfirmedCredential[] {
   return results
     .filter(({ isAccepted, cluster }) => isAccepted && cluster.coversAllHsms)
     .map(({ cluster, credential }) => ({ ...credential, clusterId: cluster.clusterId }))
@@ -243,7 +254,7 @@ function acceptedByWholeClusters({ results }: PublishedCredentials): ConfirmedCr
 function publishedGenerationId(
   { family: { settings } }: LeasedPlan,
   { region, clusters }: RegionPlan,
-  { credentials, isAccepted }: PublishedCredentials,
+  { credentials, isAccepted }: PublishedLogins,
   { history, adopted }: DesiredPasswords,
 ): string | null {
   const { lastPublished } = region.state.document

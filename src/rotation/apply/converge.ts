@@ -32,7 +32,7 @@ import { wasStopped } from './goal.js'
 import {
   bake,
   hasFreshLogin,
-  noteFailure,
+  noteHsmFailure,
   observationsOfRun,
   requireStillWorking,
 } from './health-checks.js'
@@ -41,7 +41,14 @@ import { setInactiveUsers, shareKeys } from './keys.js'
 import { Leases } from './leases.js'
 import { Retries } from './retries.js'
 import { finishRejoin } from './returning-regions.js'
-import { beginStage, inPhase, isBeingChanged, newProgress, type Run, type StageRun } from './run.js'
+import {
+  beginStage,
+  initialProgress,
+  inPhase,
+  isBeingChanged,
+  type Run,
+  type StageRun,
+} from './run.js'
 import { clustersOf, reconnect, refreshClusters, setPasswords } from './set-passwords.js'
 import {
   recordBegin,
@@ -61,7 +68,7 @@ export interface ConvergeResult
   > {
   readonly seen: ObservationsByRegion
   /** The Regions whose leases couldn't be released, with their errors. */
-  readonly unreleased: ReadonlyMap<RegionName, LockstepError>
+  readonly releaseErrors: ReadonlyMap<RegionName, LockstepError>
 }
 
 /**
@@ -70,18 +77,21 @@ export interface ConvergeResult
  * docs/architecture.md lists the phases.
  * @throws {LockstepError} if it stops before the change has begun. Later errors are returned.
  */
-export async function converge(plan: Plan, given: GivenPasswords): Promise<ConvergeResult> {
+export async function converge(
+  plan: Plan,
+  givenPasswords: GivenPasswords,
+): Promise<ConvergeResult> {
   const retries = new Retries(plan.family)
   const leases = new Leases(plan.family, plan.sessions.client.responseTimeoutMs, retries)
   try {
     const run = await inPhase(plan, { phase: 'prepare' }, () =>
-      prepare(plan, given, leases, retries),
+      prepare(plan, givenPasswords, leases, retries),
     )
-    const pause = (await catchExpected(runStages(run))) ?? null
-    const unreleased = await recordRelease(run, pause)
-    const [notRecorded = null] = unreleased.values()
+    const pauseError = (await catchExpected(runStages(run))) ?? null
+    const releaseErrors = await recordRelease(run, pauseError)
+    const [releaseError = null] = releaseErrors.values()
     return {
-      error: pause ?? notRecorded,
+      error: pauseError ?? releaseError,
       findings: mergeFindings([run.progress]),
       seen: observationsOfRun(run),
       stopped: regionNames(run.regions.filter(isStopped)).filter(
@@ -90,7 +100,7 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
       restarted: run.progress.restarted,
       converged: regionNames(run.progress.ended),
       undone: run.progress.undone,
-      unreleased,
+      releaseErrors,
     }
   } finally {
     // The leases are still held only if `prepare` has failed, or after a bug.
@@ -105,7 +115,7 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
  */
 async function prepare(
   plan: Plan,
-  given: GivenPasswords,
+  givenPasswords: GivenPasswords,
   leases: Leases,
   retries: Retries,
 ): Promise<Run> {
@@ -126,12 +136,12 @@ async function prepare(
   // `buildGoals` tries the password that each Region's applications have, so that applications that
   // work needn't stop.
   const retry = request.retry || (rulesOf(kind).retriesStoredOnce && 'stored-once')
-  const guard = new LoginGuard(family, sessions, retry, typedCredentials(given.current))
-  const change = await buildGoals({ ...plan, guard }, given)
-  const stages = stagesOf(plan, kind, change.goals)
+  const guard = new LoginGuard(family, sessions, retry, typedCredentials(givenPasswords.current))
+  const runGoals = await buildGoals({ ...plan, guard }, givenPasswords)
+  const stages = stagesOf(plan, kind, runGoals.goals)
   requirePausable(settings, request, stages)
   // The plan has let a Region pass that it expected to leave alone, but a login may have failed there.
-  for (const { region } of change.goals)
+  for (const { region } of runGoals.goals)
     requireChangeable(settings.members, region.clusters, request.skip)
 
   const Writer = rulesOf(kind).subject === 'admins' ? AdminWriter : HsmWriter
@@ -139,9 +149,9 @@ async function prepare(
   await writer.logInAdmins(clustersOf(stages.flat()))
   await renewCredentials(plan, stages[0] ?? [])
   await leases.confirmForStage()
-  requireNoBlockerElsewhere(request, stages[0] ?? [])
-  const progress = newProgress(plan, change.acceptedAtStart)
-  return { ...plan, ...change, leases, retries, guard, writer, stages, progress }
+  requireNoOtherFamilyBlocker(request, stages[0] ?? [])
+  const progress = initialProgress(plan, runGoals.acceptedAtStart)
+  return { ...plan, ...runGoals, leases, retries, guard, writer, stages, progress }
 }
 
 /**
@@ -183,7 +193,7 @@ async function runStages(run: Run): Promise<void> {
     // again, with the old password or the new one, so a signal has to wait for that.
     const failure = await catchExpected(stopAndSet(stage))
     if (failure) {
-      noteFailure(stage, failure)
+      noteHsmFailure(stage, failure)
       await family.uninterrupted(() => undoOrThrow(stage, failure))
     } else {
       await family.uninterrupted(() => startApplications(stage))
@@ -205,12 +215,12 @@ function requireNoPause({ family, request }: Run, goals: readonly RegionGoal[]):
   throwIfInterrupted(family.io.signal)
   if (request.pauseBefore && regionNames(goals).includes(request.pauseBefore))
     throw new LockstepError('PAUSE_REQUESTED', `you asked to pause before ${request.pauseBefore}`)
-  requireNoBlockerElsewhere(request, goals)
+  requireNoOtherFamilyBlocker(request, goals)
 }
 
 /** With `--all`, throws another family's blocker, unless this stage starts a stopped Region. */
-function requireNoBlockerElsewhere(request: ChangeRequest, goals: readonly RegionGoal[]): void {
-  const blocker = request.blockerElsewhere?.()
+function requireNoOtherFamilyBlocker(request: ChangeRequest, goals: readonly RegionGoal[]): void {
+  const blocker = request.otherFamilyBlocker?.()
   if (blocker && !goals.some(isStopped)) throw new LockstepError('UNFINISHED_CHANGE', blocker)
 }
 
@@ -221,7 +231,7 @@ function requireNoBlockerElsewhere(request: ChangeRequest, goals: readonly Regio
 async function prepareLaterStage(stage: StageRun): Promise<void> {
   const { family, goals, writer, sessions, leases } = stage
   function failStage(error: unknown): never {
-    noteFailure(stage, error)
+    noteHsmFailure(stage, error)
     throw error
   }
   async function checkRegions(): Promise<void> {
@@ -247,8 +257,8 @@ async function prepareLaterStage(stage: StageRun): Promise<void> {
  */
 async function stopAndSet(stage: StageRun): Promise<void> {
   // Don't wait for AWS only to stop applications: another Region may have failed by then.
-  retryIfStopped(stage)
-  await recordBegin(stage).finally(() => retryIfStopped(stage))
+  enableRetriesIfStopped(stage)
+  await recordBegin(stage).finally(() => enableRetriesIfStopped(stage))
   await stopAndTestSessions(stage, stage.goals)
   // This comes first, since a cluster that is verified no longer counts as started from a backup.
   await setInactiveUsers(stage)
@@ -257,7 +267,7 @@ async function stopAndSet(stage: StageRun): Promise<void> {
   await shareKeys(stage)
 }
 
-function retryIfStopped({ goals, retries }: StageRun): void {
+function enableRetriesIfStopped({ goals, retries }: StageRun): void {
   if (goals.some(isStopped)) retries.enable(regionNames(goals))
 }
 
@@ -295,7 +305,7 @@ async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<vo
   const canStop = stage.family.settings.hooks['before-change'] !== undefined
   if (running.length === 0 || !isBlocked || !canStop) throw failure
 
-  await recordStop(stage, running).finally(() => retryIfStopped(stage))
+  await recordStop(stage, running).finally(() => enableRetriesIfStopped(stage))
   await stopAndTestSessions(stage, running)
   await setPasswords(stage)
 }

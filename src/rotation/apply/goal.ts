@@ -19,7 +19,7 @@ export interface RegionGoal extends ListedRegion {
    */
   readonly isUnstored?: true
   /** With `alternate`, what to set for the other user on clusters that have started from a backup. */
-  readonly inactiveToSet: readonly InactiveUser[]
+  readonly inactiveUsersToSet: readonly InactiveUser[]
   /** What the state calls this change while it's unfinished. */
   readonly changingKind: ChangingKind
   /** The passwords that the Region's applications had when the run began. */
@@ -27,7 +27,7 @@ export interface RegionGoal extends ListedRegion {
   /** What the state's `lastPublished` should say until the change is published, and after an undo. */
   readonly publishedId: string | null
   /** The Region's state before this run marked its clusters as unknown. */
-  readonly before: RegionState
+  readonly stateBefore: RegionState
   /** Whether a whole cluster refused one of the `published` passwords when the run began. */
   readonly wasRefusing: boolean
   /** Whether the Region's applications must stop before the passwords are set. */
@@ -41,6 +41,6 @@ export interface RegionGoal extends ListedRegion {
 }
 
 /** Tells whether an earlier run had left a Region stopped when this run began. */
-export function wasStopped({ before }: RegionGoal): boolean {
-  return countsAsStopped(before)
+export function wasStopped({ stateBefore }: RegionGoal): boolean {
+  return countsAsStopped(stateBefore)
 }

@@ -23,7 +23,7 @@ const BAKE_LOGIN_EVERY_MS = 60_000
 const LOGIN_IS_FRESH_MS = 5_000
 
 /** The errors of a contact that has shown nothing about the password. */
-const NO_ANSWER: readonly ErrorCode[] = [
+const INCONCLUSIVE_ERRORS: readonly ErrorCode[] = [
   'HSM_UNREACHABLE',
   'CLUSTER_UNUSABLE',
   'UTILITY_FAILED',
@@ -92,11 +92,11 @@ export function bake(stage: StageRun, limitMs: number): Promise<void> {
 /** Logs in again, but lets a Region pass that doesn't answer just now. */
 export async function requireUnlocked(stage: StageRun, goal: RegionGoal): Promise<void> {
   // A run that has taken over may have set another password, and the login would count as failed.
-  const unconfirmed = await catchExpected(stage.leases.confirm([goal.region.name]))
-  if (unconfirmed?.code === 'IN_USE') throw unconfirmed
-  if (unconfirmed) return
+  const leaseError = await catchExpected(stage.leases.confirm([goal.region.name]))
+  if (leaseError?.code === 'IN_USE') throw leaseError
+  if (leaseError) return
   const error = await catchExpected(logInAgain(stage, goal))
-  if (error && !hasCode(error, ...NO_ANSWER)) throw error
+  if (error && !hasCode(error, ...INCONCLUSIVE_ERRORS)) throw error
 }
 
 /**
@@ -104,11 +104,12 @@ export async function requireUnlocked(stage: StageRun, goal: RegionGoal): Promis
  * against the stage's Regions, and against the Region that it names, which with `syncUser` may be
  * that of the source.
  */
-export function noteFailure({ goals, leases, progress }: StageRun, error: unknown): void {
+export function noteHsmFailure({ goals, leases, progress }: StageRun, error: unknown): void {
   if (!(error instanceof LockstepError)) return
-  if (!hasCode(error, ...NO_ANSWER) && !leases.hasInFlightWrite) return
-  const named = error instanceof HsmFailure ? [error.where.region] : []
-  for (const region of [...regionNames(goals), ...named]) progress.lastProbe.set(region, error)
+  if (!hasCode(error, ...INCONCLUSIVE_ERRORS) && !leases.hasInFlightWrite) return
+  const namedRegions = error instanceof HsmFailure ? [error.where.region] : []
+  for (const region of [...regionNames(goals), ...namedRegions])
+    progress.lastProbe.set(region, error)
 }
 
 /**
@@ -119,8 +120,8 @@ export function observationsOfRun({ regions, progress }: Run): ObservationsByReg
   function probeOf(name: RegionName): RegionObservation['probe'] {
     const error = progress.lastProbe.get(name)
     if (error === null) return 'accepted'
-    const isOwn = error instanceof HsmFailure && error.where.region === name
-    return isOwn && error.code === 'HSM_UNREACHABLE' ? 'unreachable' : undefined
+    const isOfRegion = error instanceof HsmFailure && error.where.region === name
+    return isOfRegion && error.code === 'HSM_UNREACHABLE' ? 'unreachable' : undefined
   }
 
   return new Map(

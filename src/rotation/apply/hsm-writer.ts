@@ -54,8 +54,8 @@ type WriteFailure = Exclude<UtilityResult, { kind: 'done' }>
 export class HsmWriter {
   readonly #verifiedAt = new Map<HsmId, number>()
   readonly #approvedBy = new Map<TargetId, string[]>()
-  readonly #sent = new Set<string>()
-  readonly #loggedIn = new WeakSet<HsmSession>()
+  readonly #sentWrites = new Set<string>()
+  readonly #loggedInSessions = new WeakSet<HsmSession>()
   /** Whether a verified HSM is copied to the others, if the utility can do that. */
   #mayCopy = true
 
@@ -86,7 +86,7 @@ export class HsmWriter {
 
   /** Tells whether a command that changes this user was sent to a target, even if it failed. */
   hasSent(target: Target, user: HsmUserRef): boolean {
-    return this.#sent.has(`${target.id} ${formatUser(user)}`)
+    return this.#sentWrites.has(`${target.id} ${formatUser(user)}`)
   }
 
   /** Returns the Regions from which `syncUser` would copy to these clusters, or else their own. */
@@ -106,10 +106,10 @@ export class HsmWriter {
    */
   async logInAdmins(clusters: readonly ActiveClusterWithState[]): Promise<void> {
     await settleAll(clusters.map((cluster) => this.#connect(cluster)))
-    const origins = clusters.filter((one) =>
-      clusters.some((other) => other !== one && this.#syncSourceOf(other) === one),
+    const syncSources = clusters.filter((source) =>
+      clusters.some((cluster) => cluster !== source && this.#syncSourceOf(cluster) === source),
     )
-    for (const cluster of [...clusters.slice(0, 1), ...origins]) await this.#logInAdmin(cluster)
+    for (const cluster of [...clusters.slice(0, 1), ...syncSources]) await this.#logInAdmin(cluster)
     await settleAll(clusters.map((cluster) => this.#logInAdmin(cluster)))
   }
 
@@ -136,7 +136,7 @@ export class HsmWriter {
   }
 
   /** Sets and verifies a password that isn't part of the cluster's goal. */
-  async setOtherUser(cluster: ActiveClusterWithState, credential: Credential): Promise<void> {
+  async setInactiveUser(cluster: ActiveClusterWithState, credential: Credential): Promise<void> {
     const session = await this.#logInAdmin(cluster)
     for (const target of cluster.targets) {
       requireRotatable({ target, users: await session.listUsers(target) }, credential.user)
@@ -204,7 +204,7 @@ export class HsmWriter {
     for (const target of targets) {
       for (const credential of this.goalOf(cluster).credentials) {
         const subject = { cluster, target, credential }
-        if (await this.#hasAlready(subject)) continue
+        if (await this.#verifyWithoutWrite(subject)) continue
         // Usually the admin is logged in already, but not in an undo, or for an HSM that is new.
         const write = { ...subject, session: await this.#logInAdmin(cluster) }
         if (!(await this.#syncUser(write))) await this.changePassword(write)
@@ -220,10 +220,10 @@ export class HsmWriter {
   /** Call this after a refusal. Recording the cluster as verified would erase it from the state. */
   #forgetVerified(cluster: ActiveClusterWithState): void {
     // The goal may still list HSMs that AWS has replaced since.
-    const listed = this.goalOf(cluster).clusters.filter(
-      (one) => one.clusterId === cluster.clusterId,
+    const goalClusters = this.goalOf(cluster).clusters.filter(
+      ({ clusterId }) => clusterId === cluster.clusterId,
     )
-    const targets = [cluster, ...listed].flatMap((one) => one.targets)
+    const targets = [cluster, ...goalClusters].flatMap(({ targets }) => targets)
     for (const hsmId of hsmIdsOf(targets)) this.#verifiedAt.delete(hsmId)
   }
 
@@ -231,7 +231,7 @@ export class HsmWriter {
    * Tells whether a target has the password already, so that it needs no write. A login confirms
    * that, but is tried only if the goal expects it to succeed.
    */
-  async #hasAlready(subject: Omit<Write, 'session'>): Promise<boolean> {
+  async #verifyWithoutWrite(subject: Omit<Write, 'session'>): Promise<boolean> {
     const { cluster, target, credential } = subject
     if (!this.goalOf(cluster).needsOnlyLogin(target, credential)) return false
     if (hasRefused(cluster, credential, target)) return false
@@ -250,12 +250,12 @@ export class HsmWriter {
     // risk it: each run would add a failed login, until the user is locked.
     if (userRecord(cluster.state.document, cluster.clusterId, credential.user).refused.length > 0)
       return false
-    if ((await this.#copy(write, from)) !== null) return false
+    if ((await this.#sendCopy(write, from)) !== null) return false
     return (await this.#verify(write, 'verified')) === null
   }
 
   /** Sends `syncUser`, unless that isn't safe. Returns null for success. */
-  async #copy(write: Write, from: Target): Promise<WriteFailure | 'not-sent' | null> {
+  async #sendCopy(write: Write, from: Target): Promise<WriteFailure | 'not-sent' | null> {
     const { session, target, credential } = write
     if (from.id === target.id) return 'not-sent'
     // AWS documents quorum approvals only for `changePswd`, not for `syncUser`.
@@ -273,7 +273,11 @@ export class HsmWriter {
     let failure = await this.#setOrCreate(write)
     // The target may have the password although the write failed: an application that is logged in
     // blocks even a write that would change nothing.
-    if (failure && this.#isLikelyThere(write) && (await this.#verify(write, 'accepted')) === null) {
+    if (
+      failure &&
+      this.#probablyHasPassword(write) &&
+      (await this.#verify(write, 'accepted')) === null
+    ) {
       if (isRefusedAsLoggedIn(failure)) this.#warnIfNotStopped(write)
       return
     }
@@ -312,15 +316,15 @@ export class HsmWriter {
       return failure
     // Keys belong to a crypto user's ID, which a new user may not get again. So copy it if possible.
     const [source] = this.#syncSourceOf(cluster).targets
-    const others = credential.user.type === 'CU' ? new Set([...cluster.targets, source]) : []
-    for (const from of others) {
-      const notCopied = await this.#copy(write, from)
-      if (notCopied !== 'not-sent') return notCopied ?? this.#sendPassword(write, 'setPassword')
+    const sources = credential.user.type === 'CU' ? new Set([...cluster.targets, source]) : []
+    for (const from of sources) {
+      const copyFailure = await this.#sendCopy(write, from)
+      if (copyFailure !== 'not-sent') return copyFailure ?? this.#sendPassword(write, 'setPassword')
     }
-    const notCreated = await this.#sendPassword(write, 'createUser')
+    const createFailure = await this.#sendPassword(write, 'createUser')
     // Some of the cluster's HSMs may have had the user already. Creating it doesn't change the
     // password there, so set the password again.
-    return notCreated ?? this.#sendPassword(write, 'setPassword')
+    return createFailure ?? this.#sendPassword(write, 'setPassword')
   }
 
   #sendPassword(write: Write, command: 'setPassword' | 'createUser'): Promise<WriteFailure | null> {
@@ -334,12 +338,12 @@ export class HsmWriter {
    * Tells whether a target probably has this password, so that a login is worth trying after a
    * failed write. Any other login would probably fail, and repeated runs would lock the user.
    */
-  #isLikelyThere({ cluster, target, credential }: Write): boolean {
-    const { published, before } = this.goalOf(cluster)
+  #probablyHasPassword({ cluster, target, credential }: Write): boolean {
+    const { published, stateBefore } = this.goalOf(cluster)
     if (hasRefused(cluster, credential, target)) return false
     return (
       includesCredential(published, credential) ||
-      wasVerified(before, cluster.clusterId, credential)
+      wasVerified(stateBefore, cluster.clusterId, credential)
     )
   }
 
@@ -363,7 +367,7 @@ export class HsmWriter {
         beforeSend: async (command, approvedBy = []) => {
           await this.leases.confirm(regions)
           sentAt = clock.now()
-          this.#sent.add(`${target.id} ${formatUser(credential.user)}`)
+          this.#sentWrites.add(`${target.id} ${formatUser(credential.user)}`)
           getOrCreate(this.#approvedBy, target.id, () => []).push(...approvedBy)
           io.report({
             type: 'write',
@@ -399,17 +403,18 @@ export class HsmWriter {
   /** Returns the cluster's admin session, and logs in there the first time. */
   async #logInAdmin(cluster: ActiveClusterWithState): Promise<HsmSession> {
     const session = await this.#adminSession(cluster)
-    if (this.#loggedIn.has(session)) return session
+    if (this.#loggedInSessions.has(session)) return session
     // This reads `admin-state` from AWS. A try that failed may have left the admin logged in.
-    await this.retries.withBackoff(cluster.region, async (isRepeated) => {
-      if (isRepeated) await session.logout()
+    await this.retries.withBackoff(cluster.region, async (isRetry) => {
+      if (isRetry) await session.logout()
       await this.guard.logInAdmin(session, cluster)
     })
     // `syncUser` needs the admin on both of its HSMs.
-    const origin = this.#syncSourceOf(cluster)
-    if (origin !== cluster) await this.guard.logInAdmin(session, origin, [origin.targets[0]])
+    const syncSource = this.#syncSourceOf(cluster)
+    if (syncSource !== cluster)
+      await this.guard.logInAdmin(session, syncSource, [syncSource.targets[0]])
     await session.prepareWrites?.(cluster.targets[0])
-    this.#loggedIn.add(session)
+    this.#loggedInSessions.add(session)
     return session
   }
 
@@ -439,8 +444,8 @@ export class HsmWriter {
     const { copyReplacesPassword } = capabilitiesOf(this.sessions.client.utility)
     if (!this.#mayCopy || !copyReplacesPassword) return cluster
     const { id } = this.goalOf(cluster).generation
-    const alike = this.goals.filter(({ generation }) => generation.id === id)
-    return alike.flatMap(({ clusters }) => clusters)[0] ?? cluster
+    const sameGeneration = this.goals.filter(({ generation }) => generation.id === id)
+    return sameGeneration.flatMap(({ clusters }) => clusters)[0] ?? cluster
   }
 
   protected goalOf(cluster: ActiveClusterWithState): RegionGoal {

@@ -34,7 +34,7 @@ import { listActiveClusters, reconnect } from './set-passwords.js'
 import { recordInactive } from './state-writes.js'
 
 /** The way out if lockstep can't log in as the inactive user, who then gets a new password. */
-const ROTATION = { needs: 'inactive-password', remedy: null } as const
+const NEEDS_ROTATION = { needs: 'inactive-password', remedy: null } as const
 
 /**
  * Sets the inactive user's password on the clusters that have started from a backup. Applications
@@ -42,26 +42,27 @@ const ROTATION = { needs: 'inactive-password', remedy: null } as const
  */
 export async function setInactiveUsers(stage: StageRun): Promise<void> {
   for (const goal of stage.goals) {
-    for (const inactive of goal.inactiveToSet) await setInactiveUser(stage, goal, inactive)
+    for (const inactiveUser of goal.inactiveUsersToSet)
+      await setInactiveUser(stage, goal, inactiveUser)
   }
 }
 
 async function setInactiveUser(
   stage: StageRun,
   goal: RegionGoal,
-  inactive: InactiveUser,
+  inactiveUser: InactiveUser,
 ): Promise<void> {
-  const { cluster, credential, isSuspect } = inactive
+  const { cluster, credential, isSuspect } = inactiveUser
   function noteNotSet(...reason: readonly Detail[]): void {
     const headline = `${credential.user.name} may still have its backup's password on ${formatCluster(cluster)}`
-    noteKeysAtRisk(stage, cluster, new Message(headline, ...reason), ROTATION)
+    noteKeysAtRisk(stage, cluster, new Message(headline, ...reason), NEEDS_ROTATION)
   }
 
   if (isSuspect)
     return noteNotSet("Another cluster refuses its newest one, so lockstep didn't set that.")
-  const set = () => stage.writer.setOtherUser(cluster, credential)
+  const set = () => stage.writer.setInactiveUser(cluster, credential)
   const error = await catchExpected(inPhase(stage, { phase: 'set' }, set))
-  if (error === undefined) return recordInactive(stage, goal, inactive)
+  if (error === undefined) return recordInactive(stage, goal, inactiveUser)
   if (hasCode(error, 'IN_USE', 'INTERRUPTED')) throw error
   noteNotSet(...error.text.lines)
   await reconnect(stage)
@@ -113,7 +114,7 @@ export async function shareKeysAgain(stage: StageRun, goal: RegionGoal): Promise
         stage,
         cluster,
         message,
-        error.code === 'LOGIN_REFUSED' ? ROTATION : { remedy: check },
+        error.code === 'LOGIN_REFUSED' ? NEEDS_ROTATION : { remedy: check },
       )
     } else if (await seesNoKey(stage, cluster, next)) {
       const { text, remedy } = noKeysError(next.user.name, cluster)
@@ -127,7 +128,7 @@ async function seesNoKey(
   cluster: ActiveClusterWithState,
   credential: Credential,
 ): Promise<boolean> {
-  if (progress.bothSeeKeys.has(cluster.clusterId)) return false
+  if (progress.clustersWithSharedKeys.has(cluster.clusterId)) return false
   return (await writer.listKeys(cluster, credential)).every(isPublicKey)
 }
 
@@ -140,15 +141,18 @@ function formerCredential(
   goal: RegionGoal,
   { clusterId, state: { document } }: ActiveClusterWithState,
 ): Credential | undefined {
-  const isResuming = stages.flat().some(({ before }) => isUnfinished(before))
-  const isNeeded = isResuming || isBeingChanged(goal) || goal.inactiveToSet.length > 0
+  const isResuming = stages.flat().some(({ stateBefore }) => isUnfinished(stateBefore))
+  const isNeeded = isResuming || isBeingChanged(goal) || goal.inactiveUsersToSet.length > 0
   if (!settings.alternate || !isNeeded) return undefined
   const candidates = [
     ...goal.published,
     ...verifiedCredentials(settings, document, clusterId),
     ...credentialsOf(settings, rollbackToSuggest(history)),
   ].filter(({ user }) => !credentialFor([user], goal.credentials))
-  return candidates.find((one) => !wasRefused(document, { clusterId }, one)) ?? candidates[0]
+  return (
+    candidates.find((credential) => !wasRefused(document, { clusterId }, credential)) ??
+    candidates[0]
+  )
 }
 
 /**
@@ -180,7 +184,7 @@ async function shareOnCluster(
   }
 
   const { needed, unshared, refusals } = result
-  if (needed.length > unshared.length) progress.bothSeeKeys.add(cluster.clusterId)
+  if (needed.length > unshared.length) progress.clustersWithSharedKeys.add(cluster.clusterId)
   if (unshared.length === 0) return null
   const owners = new Set(unshared.map(({ owner }) => owner ?? 'another user'))
   const message = new Message(
@@ -195,7 +199,7 @@ function noteKeysAtRisk(
   { progress }: StageRun,
   { region }: ActiveClusterWithState,
   message: Message,
-  wayOut: Pick<Finding, 'remedy' | 'needs'>,
+  remedy: Pick<Finding, 'remedy' | 'needs'>,
 ): void {
-  progress.findings.push({ code: 'KEYS_MISSING', severity: 'error', region, message, ...wayOut })
+  progress.findings.push({ code: 'KEYS_MISSING', severity: 'error', region, message, ...remedy })
 }

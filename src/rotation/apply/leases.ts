@@ -17,7 +17,7 @@ import type { Region } from '../../family/regions/region.js'
 import type { Outage, RegionState } from '../../family/state/document.js'
 import { isSameOutage, openOutageOf } from '../../family/state/outages.js'
 import { LeaseLostError, type StoredState } from '../../family/state/stored-state.js'
-import { inFlightOnTaking, withInFlightWrite } from '../plan/in-flight-writes.js'
+import { inFlightAfterAcquire, withInFlightWrite } from '../plan/in-flight-writes.js'
 import type { Retries } from './retries.js'
 
 /**
@@ -39,7 +39,7 @@ const CONFIRM_ATTEMPTS = 3
  */
 export class Leases {
   readonly #holder = `${hostname()}, process ${process.pid}, run ${randomBytes(4).toString('hex')}`
-  readonly #held = new Map<RegionName, Lease>()
+  readonly #byRegion = new Map<RegionName, Lease>()
 
   constructor(
     private readonly family: FamilyContext,
@@ -59,7 +59,7 @@ export class Leases {
     for (const { name, state } of regions.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       const lease = new Lease(state, this.#holder, this.family.clock, this.responseTimeoutMs)
       await lease.take(attempt)
-      this.#held.set(name, lease)
+      this.#byRegion.set(name, lease)
     }
   }
 
@@ -71,9 +71,11 @@ export class Leases {
    */
   async confirm(regions: readonly RegionName[]): Promise<void> {
     const { retries } = this
-    const urgent = regions.filter((region) => retries.isEnabled(region))
+    const retryingRegions = regions.filter((region) => retries.isEnabled(region))
     await settleAll(
-      urgent.map((one) => retries.withBackoff(one, () => this.#confirmTogether([one]))),
+      retryingRegions.map((region) =>
+        retries.withBackoff(region, () => this.#confirmTogether([region])),
+      ),
     )
     // That wait may have let another Region's confirmation grow old.
     await this.#confirmTogether(regions)
@@ -85,8 +87,8 @@ export class Leases {
    * @throws {LockstepError} as `confirm` does
    */
   async confirmForStage(): Promise<void> {
-    await this.confirm([...this.#held.keys()])
-    if ([...this.#held.values()].some((lease) => lease.hasNewOutage))
+    await this.confirm([...this.#byRegion.keys()])
+    if ([...this.#byRegion.values()].some((lease) => lease.hasNewOutage))
       throw new LeaseLostError('IN_USE', `a failover has taken over ${this.family.settings.name}`)
   }
 
@@ -112,7 +114,7 @@ export class Leases {
    * @throws {LockstepError} `IN_USE`, or the error of a Region that doesn't answer
    */
   async confirmAllNow(): Promise<void> {
-    await settleAll([...this.#held.values()].map((lease) => lease.confirmNow()))
+    await settleAll([...this.#byRegion.values()].map((lease) => lease.confirmNow()))
   }
 
   /**
@@ -126,7 +128,7 @@ export class Leases {
 
   /** Whether one of this run's writes got no answer, and `inFlight` doesn't say so yet. */
   get hasInFlightWrite(): boolean {
-    return [...this.#held.values()].some(({ unansweredAt }) => unansweredAt > 0)
+    return [...this.#byRegion.values()].some(({ unansweredAt }) => unansweredAt > 0)
   }
 
   /** Writes `inFlight` in those of these Regions in which a write got no answer. */
@@ -147,10 +149,10 @@ export class Leases {
   async release(
     change?: (draft: RegionState, region: RegionName) => void,
   ): Promise<Map<RegionName, LockstepError>> {
-    const held = [...this.#held]
-    this.#held.clear()
+    const leases = [...this.#byRegion]
+    this.#byRegion.clear()
     const results = await Promise.all(
-      held.map(async ([region, lease]) => {
+      leases.map(async ([region, lease]) => {
         const error = await catchExpected(lease.release((draft) => change?.(draft, region)))
         return error ? [[region, error] as const] : []
       }),
@@ -159,7 +161,7 @@ export class Leases {
   }
 
   #leaseOf(region: RegionName): Lease {
-    const lease = this.#held.get(region)
+    const lease = this.#byRegion.get(region)
     if (lease === undefined) throw new Error(`this run has no lease in ${region}`)
     return lease
   }
@@ -177,7 +179,7 @@ class Lease {
   #renewedAt = 0
   #renewals: Promise<void> | undefined
   readonly #released = new AbortController()
-  readonly #inTurn = pLimit(1)
+  readonly #queue = pLimit(1)
 
   constructor(
     private readonly state: StoredState,
@@ -190,7 +192,7 @@ class Lease {
     this.#renewedAt = this.clock.now()
     this.confirmedAt = this.#renewedAt
     await this.state.update((draft) => {
-      draft.inFlight = inFlightOnTaking(draft, this.clock.now(), this.responseTimeoutMs)
+      draft.inFlight = inFlightAfterAcquire(draft, this.clock.now(), this.responseTimeoutMs)
       draft.attempts = attempt
       this.#extend(draft)
     })
@@ -201,13 +203,13 @@ class Lease {
 
   /** Confirms the lease, unless another caller has done that since this time. */
   confirmSince(time: number): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#queue(async () => {
       if (this.confirmedAt < time) await this.#readOrRenew()
     })
   }
 
   confirmNow(): Promise<void> {
-    return this.#inTurn(() => this.#readOrRenew())
+    return this.#queue(() => this.#readOrRenew())
   }
 
   async recordInFlightWrite(): Promise<void> {

@@ -24,9 +24,9 @@ export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> 
 
   await recordPublish(stage, goal)
   progress.needNoRestart.delete(region.name)
-  await retries.withBackoff(region.name, async (isRepeated) => {
+  await retries.withBackoff(region.name, async (isRetry) => {
     // A put that got no answer may have arrived all the same.
-    if (isRepeated) await refresh()
+    if (isRetry) await refresh()
     await settleAll(outdated.map((secret) => publishSecret(stage, secret, credentials)))
   })
   // Or it may still arrive, after the change has ended here.
@@ -35,20 +35,20 @@ export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> 
 
 async function publishSecret(
   { family, leases }: StageRun,
-  published: PublishedSecret,
+  publishedSecret: PublishedSecret,
   credentials: readonly Credential[],
 ): Promise<void> {
-  const { name, scope, label } = published.secret
-  const credential = credentialFor(published.appIdentity, credentials)
-  if (credential === undefined || published.hasOneOf(credentials)) return
+  const { name, scope, label } = publishedSecret.secret
+  const credential = credentialFor(publishedSecret.appIdentity, credentials)
+  if (credential === undefined || publishedSecret.hasOneOf(credentials)) return
   await leases.confirm([scope.region])
   try {
-    const leftovers = await published.put(credential)
+    const leftovers = await publishedSecret.put(credential)
     if (leftovers.length > 0) {
       const message = `In ${label}, the previous password is still part of ${formatList(leftovers)}.`
       family.io.report({ type: 'warning', message })
     }
-    await awaitCredential(family, published, credential)
+    await awaitCredential(family, publishedSecret, credential)
   } catch (error) {
     // Unless AWS has denied the put, it may still take effect, and overwrite what the next run
     // writes.
@@ -64,13 +64,13 @@ async function publishSecret(
  */
 async function awaitCredential(
   family: FamilyContext,
-  published: PublishedSecret,
+  publishedSecret: PublishedSecret,
   credential: Credential,
 ): Promise<void> {
-  const { secret } = published
+  const { secret } = publishedSecret
   async function isOver(): Promise<boolean> {
-    await published.refresh()
-    return published.hasOneOf([credential])
+    await publishedSecret.refresh()
+    return publishedSecret.hasOneOf([credential])
   }
   const wait = { what: secret.label, limitMs: VISIBLE_WITHIN_MS, pollMs: POLL_MS, isOver }
   // Read once more at the end, in case this process was frozen while it waited for an answer.

@@ -13,22 +13,22 @@ import { expectedStages, type Plan } from '../plan/plan.js'
 
 /**
  * Reads the admins' passwords and the users' given ones, prompting if needed.
- * @param known the passwords that needn't be read again
+ * @param alreadyRead the passwords that needn't be read again
  * @throws {LockstepError} `PASSWORD_UNUSABLE`, or the error of a source
  */
 export async function readPasswords(
   plan: Plan,
-  known: Partial<GivenPasswords> = {},
+  alreadyRead: Partial<GivenPasswords> = {},
 ): Promise<GivenPasswords> {
   const { family, regions, sources } = plan
   const region = regions[0]?.region.name
   const adminPasswords: Secret[] = []
-  const changed = expectedStages(plan).flat()
-  for (const { cluster, adminState } of changed.flatMap(({ listings }) => listings))
+  const changedRegions = expectedStages(plan).flat()
+  for (const { cluster, adminState } of changedRegions.flatMap(({ listings }) => listings))
     adminPasswords.push(...(await readAdminPasswords(family, cluster, adminState)))
   const current =
-    known.current ?? (await readCredentials(family, sources.current, 'current', region))
-  const next = known.next ?? (await readCredentials(family, sources.next, 'new', region))
+    alreadyRead.current ?? (await readCredentials(family, sources.current, 'current', region))
+  const next = alreadyRead.next ?? (await readCredentials(family, sources.next, 'new', region))
 
   requireNoAdminPassword([...current, ...next], adminPasswords)
   requireUnused(plan, { current, next })
@@ -36,7 +36,7 @@ export async function readPasswords(
 }
 
 /** Asks again for the mistyped password: the users' current one, or else the admin's. */
-export async function askAgain(
+export async function repromptPassword(
   plan: Plan,
   { current, next }: GivenPasswords,
   typo: MistypedPasswordError,
@@ -44,8 +44,8 @@ export async function askAgain(
   // The admin may still be logged in on some clusters.
   await plan.sessions.close()
   if (typo.code === 'LOGIN_REFUSED') {
-    const given = await readPasswords(plan, { next })
-    if (!includesCredentials(given.current, current)) return given
+    const givenPasswords = await readPasswords(plan, { next })
+    if (!includesCredentials(givenPasswords.current, current)) return givenPasswords
     const twice = "You typed the same password twice, so lockstep didn't try it again."
     throw new LockstepError(typo.code, typo.text.withDetails(twice), typo.remedy)
   }
@@ -65,11 +65,13 @@ function requireUnused(plan: Plan, { current, next }: GivenPasswords): void {
   const stored = storedHistory(plan).generations.flatMap(({ passwords }) =>
     Object.values(passwords),
   )
-  const used = [
+  const usedPasswords = [
     ...stored,
     ...[...current, ...allPublishedCredentials(plan)].map(({ password }) => password),
   ]
-  const reused = next.find(({ password }) => used.some((one) => one.equals(password)))
+  const reused = next.find(({ password }) =>
+    usedPasswords.some((usedPassword) => usedPassword.equals(password)),
+  )
   if (reused === undefined) return
   throw new LockstepError(
     'PASSWORD_UNUSABLE',

@@ -10,10 +10,10 @@ import { formatDuration } from '../../core/text/format.js'
 import type { FamilyContext } from '../../family/context/family.js'
 
 /** No repetition begins later than this after the first try began. */
-export const KEEP_TRYING_MS = 5 * 60_000
+export const RETRY_LIMIT_MS = 5 * 60_000
 
 /** The limit for a fault that an undo gets around, or that seldom passes after that long. */
-export const TRY_BRIEFLY_MS = 60_000
+export const SHORT_RETRY_LIMIT_MS = 60_000
 
 const FIRST_PAUSE_MS = 1000
 const LONGEST_PAUSE_MS = 15_000
@@ -52,8 +52,8 @@ export class Retries {
    */
   async withBackoff<T>(
     region: RegionName,
-    work: (isRepeated: boolean) => Promise<T>,
-    { limitMs = KEEP_TRYING_MS, isRetryable = isTransient } = {},
+    work: (isRetry: boolean) => Promise<T>,
+    { limitMs = RETRY_LIMIT_MS, isRetryable = isTransient } = {},
   ): Promise<T> {
     const { clock } = this.family
     const startedAt = clock.now()
@@ -63,7 +63,7 @@ export class Retries {
       if (!isRetryable(result)) throw result
       const spentMs = clock.now() + pauseMs - startedAt
       // A Region that is lost holds up the others of its stage, so it's waited for only once.
-      if (spentMs > KEEP_TRYING_MS) this.disable([region])
+      if (spentMs > RETRY_LIMIT_MS) this.disable([region])
       if (spentMs > limitMs || !this.isEnabled(region)) throw result
       await this.pauseAfter(result, pauseMs)
     }

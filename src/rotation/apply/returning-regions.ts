@@ -7,24 +7,28 @@ import { HsmFailure } from '../../hsm/api/hsm-client.js'
 import type { RegionSnapshot, RejoinContext } from '../model/change-kind.js'
 import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
-import { mayBeWritten, type Run, type StageRun } from './run.js'
+import { mayHaveSentWrite, type Run, type StageRun } from './run.js'
 
 /** Throws unless a Region whose `after-change` is about to run has all that its applications need. */
-export async function prepareStart(stage: StageRun, goal: RegionGoal): Promise<void> {
+export async function prepareRejoinStart(stage: StageRun, goal: RegionGoal): Promise<void> {
   const { rejoin } = stage.kind
   const { name } = goal.region
   if (!stage.family.settings.hooks['after-change'] || goal.clusters.length === 0) return
   if (!rejoin?.returning.includes(name)) return
-  await rejoin.beforeStart(accessTo(stage, goal), name).catch((error) => fail(stage, error))
+  await rejoin
+    .beforeStart(toRejoinContext(stage, goal), name)
+    .catch((error) => noteAndRethrow(stage, error))
 }
 
 /** Completes the return of the lost Regions, if this run is for that. */
 export async function finishRejoin(run: Run): Promise<void> {
-  const findings = await run.kind.rejoin?.finish(accessTo(run)).catch((error) => fail(run, error))
+  const findings = await run.kind.rejoin
+    ?.finish(toRejoinContext(run))
+    .catch((error) => noteAndRethrow(run, error))
   run.progress.findings.push(...(findings ?? []))
 }
 
-function fail({ progress }: Run, error: unknown): never {
+function noteAndRethrow({ progress }: Run, error: unknown): never {
   // The clusters are listed at once, so others may have failed as well as the one that the error names.
   if (!hasCode(error, 'KEYS_MISSING')) progress.lastProbe.clear()
   if (error instanceof HsmFailure) progress.lastProbe.set(error.where.region, error)
@@ -34,21 +38,23 @@ function fail({ progress }: Run, error: unknown): never {
 /**
  * Returns each Region with the passwords that work there now. Those are the new ones once its stage has
  * set them, and none while a write may have replaced the published ones.
- * @param starting the goal whose applications are about to start
+ * @param startingGoal the goal whose applications are about to start
  */
-function accessTo(run: Run, starting?: RegionGoal): RejoinContext {
-  const regions = run.regions.map((listed): RegionSnapshot => {
-    const { region } = listed
+function toRejoinContext(run: Run, startingGoal?: RegionGoal): RejoinContext {
+  const regions = run.regions.map((listedRegion): RegionSnapshot => {
+    const { region } = listedRegion
     const isAccepted = run.progress.lastProbe.get(region.name) === null
     const begun = run.progress.begun.get(region.name)
     if (begun === undefined) {
-      const credentials = isStopped(listed) ? [] : publishedCredentials(run.family.settings, region)
-      return { ...listed, credentials, isAccepted }
+      const credentials = isStopped(listedRegion)
+        ? []
+        : publishedCredentials(run.family.settings, region)
+      return { ...listedRegion, credentials, isAccepted }
     }
     const { stage, goal } = begun
     const isSet = goal.clusters.every(({ targets }) => stage.writer.verifiedAt(targets) !== null)
-    if (isSet || goal === starting) return { ...goal, isAccepted }
-    const isUnknown = isStopped(goal) && mayBeWritten(stage, goal)
+    if (isSet || goal === startingGoal) return { ...goal, isAccepted }
+    const isUnknown = isStopped(goal) && mayHaveSentWrite(stage, goal)
     return { ...goal, credentials: isUnknown ? [] : goal.published, isAccepted }
   })
   return { ...run, regions, confirmLeases: () => run.leases.confirm(regionNames(regions)) }

@@ -53,7 +53,7 @@ interface RunProgress {
    */
   readonly lastProbe: Map<RegionName, LockstepError | null>
   /** The clusters on which both alternating users see keys, so that no further listing is needed. */
-  readonly bothSeeKeys: Set<ClusterId>
+  readonly clustersWithSharedKeys: Set<ClusterId>
   /** What is still wrong with keys, although it hasn't paused the run. */
   readonly findings: Finding[]
 }
@@ -65,14 +65,14 @@ export interface StageRun extends Run {
   readonly failures: Map<RegionGoal, LockstepError>
 }
 
-/** @param accepting the Regions that have accepted their applications' password so far */
-export function newProgress(
+/** @param acceptingRegions the Regions that have accepted their applications' password so far */
+export function initialProgress(
   { family, regions }: Plan,
-  accepting: readonly RegionName[],
+  acceptingRegions: readonly RegionName[],
 ): RunProgress {
   // Without `before-change`, a person may have stopped any Region's applications.
   const running = family.settings.hooks['before-change']
-    ? regions.filter((one) => !isStopped(one))
+    ? regions.filter((regionPlan) => !isStopped(regionPlan))
     : []
   return {
     begun: new Map(),
@@ -80,8 +80,8 @@ export function newProgress(
     needNoRestart: new Set(regionNames(running)),
     restarted: [],
     undone: [],
-    lastProbe: new Map(accepting.map((region) => [region, null])),
-    bothSeeKeys: new Set(),
+    lastProbe: new Map(acceptingRegions.map((region) => [region, null])),
+    clustersWithSharedKeys: new Set(),
     findings: [],
   }
 }
@@ -142,12 +142,12 @@ export async function inEachRegion(
  * Tells whether a Region's password is being changed, by this run or by an earlier run that didn't
  * finish.
  */
-export function isBeingChanged({ before, published, credentials }: RegionGoal): boolean {
-  return before.changing !== null || !includesCredentials(published, credentials)
+export function isBeingChanged({ stateBefore, published, credentials }: RegionGoal): boolean {
+  return stateBefore.changing !== null || !includesCredentials(published, credentials)
 }
 
 /** Tells whether this run or an earlier one may have sent a write to a Region. */
-export function mayBeWritten({ writer }: StageRun, goal: RegionGoal): boolean {
+export function mayHaveSentWrite({ writer }: StageRun, goal: RegionGoal): boolean {
   const targets = [
     ...goal.listings.map(({ target }) => target),
     ...goal.clusters.flatMap((cluster) => cluster.targets),

@@ -11,7 +11,7 @@ import { HsmFailure } from '../../hsm/api/hsm-client.js'
 import { affectsApplications } from '../model/change-rules.js'
 import { regionNames } from '../plan/stages.js'
 import { type RegionGoal, wasStopped } from './goal.js'
-import { KEEP_TRYING_MS, TRY_BRIEFLY_MS } from './retries.js'
+import { RETRY_LIMIT_MS, SHORT_RETRY_LIMIT_MS } from './retries.js'
 import { inPhase, type Run, type StageRun } from './run.js'
 
 /** Asks AWS again which HSMs a stage has, and returns the clusters on which to set the password. */
@@ -53,11 +53,11 @@ async function setUntilVerified(
 ): Promise<void> {
   // AWS may add or replace an HSM at any time, from a backup that may have the old password. So
   // repeat until AWS lists no HSM that is unverified.
-  let listed = clusters
+  let latestClusters = clusters
   do {
-    await stage.writer.setClusters(listed)
-    listed = await relist(stage)
-  } while (stage.writer.unverifiedTargets(listed).length > 0)
+    await stage.writer.setClusters(latestClusters)
+    latestClusters = await relist(stage)
+  } while (stage.writer.unverifiedTargets(latestClusters).length > 0)
 }
 
 /**
@@ -91,7 +91,9 @@ export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWit
     goals.map(async (goal) => {
       const { region } = goal
       // An undo doesn't need this list, so it's soon the faster way to start applications that worked.
-      const limitMs = goals.every((one) => canGoBack(stage, one)) ? TRY_BRIEFLY_MS : KEEP_TRYING_MS
+      const limitMs = goals.every((stageGoal) => canUndo(stage, stageGoal))
+        ? SHORT_RETRY_LIMIT_MS
+        : RETRY_LIMIT_MS
       await retries.withBackoff(region.name, () => relistClusters(family, region), { limitMs })
       goal.clusters = changeableClusters(
         family.settings,
@@ -106,9 +108,10 @@ export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWit
 }
 
 /** Tells whether a Region's applications were running with passwords that the state has. */
-function canGoBack({ history }: Run, goal: RegionGoal): boolean {
+function canUndo({ history }: Run, goal: RegionGoal): boolean {
   const isStored =
-    goal.publishedId !== null && goal.published.every((one) => isKnownCredential(history, one))
+    goal.publishedId !== null &&
+    goal.published.every((credential) => isKnownCredential(history, credential))
   return isStored && !wasStopped(goal) && !goal.wasRefusing
 }
 
@@ -118,14 +121,16 @@ function canGoBack({ history }: Run, goal: RegionGoal): boolean {
  */
 export async function listActiveClusters(
   { family, request, sessions }: Run,
-  { region, clusters: known }: RegionGoal,
+  { region, clusters: knownClusters }: RegionGoal,
 ): Promise<readonly ActiveClusterWithState[]> {
   const clusters = await catchExpected(family.listClusters(region.name))
-  if (clusters instanceof LockstepError) return known
+  if (clusters instanceof LockstepError) return knownClusters
   const { utility } = sessions.client
-  const listed = { clusters, state: region.state }
-  const active = activeClustersWithState(family.settings, listed, utility, request.skip)
-  return known.map((old) => active.find(({ clusterId }) => clusterId === old.clusterId) ?? old)
+  const latestRegion = { clusters, state: region.state }
+  const active = activeClustersWithState(family.settings, latestRegion, utility, request.skip)
+  return knownClusters.map(
+    (cluster) => active.find(({ clusterId }) => clusterId === cluster.clusterId) ?? cluster,
+  )
 }
 
 /** Returns the clusters of these Regions that have HSMs. */

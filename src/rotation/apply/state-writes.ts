@@ -34,8 +34,8 @@ import type { Run, StageRun } from './run.js'
 export async function recordDecision(run: Run): Promise<void> {
   const later = run.stages.slice(1).flat()
   const outdated = later.filter(
-    ({ before, publishedId }) =>
-      !hasSameDecision(before, run.history) || before.lastPublished !== publishedId,
+    ({ stateBefore, publishedId }) =>
+      !hasSameDecision(stateBefore, run.history) || stateBefore.lastPublished !== publishedId,
   )
   await updateEach(run, outdated, (draft, goal) => storeDecision(draft, run, goal))
 }
@@ -99,8 +99,8 @@ export function recordRestart(stage: StageRun, goal: RegionGoal): Promise<void> 
 
 /** Writes what was seen in these Regions, and ends the change there. */
 export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
-  const ending = goals.filter((goal) => hasGotDesired(stage, goal))
-  const endedAt = endOfDecision(stage, regionNames(ending))
+  const verifiedGoals = goals.filter((goal) => hasVerifiedDesired(stage, goal))
+  const endedAt = endOfDecision(stage, regionNames(verifiedGoals))
   return updateEach(stage, goals, (draft, goal) => {
     markEnded(draft, stage, endedAt)
     markVerified(draft, stage, goal)
@@ -147,23 +147,23 @@ export function recordRelease(
 
 /**
  * Returns when the run's decision has ended, or undefined while a Region lacks it or is left out.
- * @param ending the Regions that have just got it, although their states don't say so yet
+ * @param verifiedRegions the Regions that have just got it, although their states don't say so yet
  */
 function endOfDecision(
   { family, regions, history }: Run,
-  ending: readonly RegionName[] = [],
+  verifiedRegions: readonly RegionName[] = [],
 ): string | undefined {
-  const read = regions.map(({ region }) => region)
-  const recorded = mergeHistories([history, historyOf(read)]).decisions.at(-1)?.endedAt
-  const reached = read.filter(
-    (one) => ending.includes(one.name) || isUpToDate(family, one, history),
+  const runRegions = regions.map(({ region }) => region)
+  const recorded = mergeHistories([history, historyOf(runRegions)]).decisions.at(-1)?.endedAt
+  const upToDateRegions = runRegions.filter(
+    (region) => verifiedRegions.includes(region.name) || isUpToDate(family, region, history),
   )
-  const isEverywhere = reached.length === family.settings.regions.length
+  const isEverywhere = upToDateRegions.length === family.settings.regions.length
   return recorded ?? (isEverywhere ? isoTime(family.clock.now()) : undefined)
 }
 
 /** Tells whether a stage has verified the desired generation on all HSMs of a Region. */
-function hasGotDesired({ writer, history }: StageRun, goal: RegionGoal): boolean {
+function hasVerifiedDesired({ writer, history }: StageRun, goal: RegionGoal): boolean {
   if (goal.isUnstored || goal.generation.id !== desiredGeneration(history)?.id) return false
   return goal.clusters.every(
     ({ coversAllHsms, targets }) => coversAllHsms && writer.verifiedAt(targets) !== null,
@@ -210,13 +210,13 @@ function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
   // Record which passwords the clusters have just accepted. With `alternate`, a rollback can then
   // return to a user whose applications are still logged in, and so block a write.
   for (const { clusterId } of goal.region.clusters) {
-    for (const credential of goal.accepted.filter((one) => one.clusterId === clusterId)) {
+    for (const credential of goal.accepted.filter((login) => login.clusterId === clusterId)) {
       const generation = generationWith(history, [credential])?.id ?? null
       setUserRecord(draft, clusterId, credential.user, { generation })
     }
   }
   writer.markUnknown(draft, goal)
-  for (const { cluster, credential } of goal.inactiveToSet)
+  for (const { cluster, credential } of goal.inactiveUsersToSet)
     setUserRecord(draft, cluster.clusterId, credential.user, { generation: null })
 }
 

@@ -24,8 +24,8 @@ import { startApplications } from './applications.js'
 import type { RegionGoal } from './goal.js'
 import { wasStopped } from './goal.js'
 import { HsmWriter } from './hsm-writer.js'
-import { TRY_BRIEFLY_MS } from './retries.js'
-import { beginStage, mayBeWritten, type StageRun } from './run.js'
+import { SHORT_RETRY_LIMIT_MS } from './retries.js'
+import { beginStage, mayHaveSentWrite, type StageRun } from './run.js'
 import { listActiveClusters, reconnect, setPasswords } from './set-passwords.js'
 import { recordBegin, recordEnd } from './state-writes.js'
 import { awaitInFlightWrites } from './waits.js'
@@ -45,13 +45,13 @@ export async function undoOrThrow(stage: StageRun, failure: LockstepError): Prom
   }
   const takeover = errors.find((error) => error.code === 'IN_USE')
   if (takeover) throw takeover
-  const further = errors.find((error) => error.message !== failure.message)
-  if (further) {
-    const both = message.withDetails(
-      `When lockstep tried to undo the stage, there was another error: ${further.text.headline}`,
-      ...further.text.details,
+  const undoError = errors.find((error) => error.message !== failure.message)
+  if (undoError) {
+    const combinedMessage = message.withDetails(
+      `When lockstep tried to undo the stage, there was another error: ${undoError.text.headline}`,
+      ...undoError.text.details,
     )
-    throw new LockstepError(code, both, failure.remedy ?? further.remedy)
+    throw new LockstepError(code, combinedMessage, failure.remedy ?? undoError.remedy)
   }
   if (errors.length > 0 || goals.length < stage.goals.length) throw failure
 }
@@ -64,24 +64,24 @@ async function prepareUndo(
   stage: StageRun,
 ): Promise<{ goals: RegionGoal[]; errors: LockstepError[] }> {
   const { family, leases } = stage
-  const allowed = stage.goals
+  const allowedGoals = stage.goals
     .filter(isStopped)
     .flatMap((goal) => undoGoalOf(stage, goal) ?? restartGoalOf(stage, goal) ?? [])
-  async function secure(region: RegionName): Promise<void> {
+  async function prepareRegion(region: RegionName): Promise<void> {
     await leases.confirm([region])
     await leases.recordInFlightWrites([region])
   }
   const results = await Promise.all(
-    regionNames(allowed).map((region) => catchExpected(secure(region))),
+    regionNames(allowedGoals).map((region) => catchExpected(prepareRegion(region))),
   )
   const errors = results.filter((result) => result !== undefined)
-  const goals = allowed.filter((_, index) => results[index] === undefined)
+  const goals = allowedGoals.filter((_, index) => results[index] === undefined)
   // Without a secret, all Regions may get their password from one place. So once an HSM may have
   // the new password, none goes back alone.
   const stopped = stage.goals.filter(isStopped)
-  const isBound =
-    family.settings.secret === undefined && stopped.some((goal) => mayBeWritten(stage, goal))
-  if (isBound && goals.length < stopped.length) return { goals: [], errors }
+  const isAllOrNothing =
+    family.settings.secret === undefined && stopped.some((goal) => mayHaveSentWrite(stage, goal))
+  if (isAllOrNothing && goals.length < stopped.length) return { goals: [], errors }
 
   // A Region that has to wait for a late write comes last, so that it doesn't hold up the others.
   function readyAt({ region, credentials }: RegionGoal): number {
@@ -115,17 +115,17 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
     if (isSame) return false
     // An HSM that has joined since the plan may be a copy of one that has got a write.
     const isNew = !goal.listings.some((listing) => listing.target.id === target.id)
-    const written = isNew ? goal.clusters.flatMap(({ targets }) => targets) : [target]
-    return written.some((one) => writer.hasSent(one, credential.user))
+    const candidates = isNew ? goal.clusters.flatMap(({ targets }) => targets) : [target]
+    return candidates.some((candidate) => writer.hasSent(candidate, credential.user))
   }
   const needsOnlyLogin = (target: Target, credential: Credential) =>
     !mayHaveChanged(target, credential)
-  return { ...goal, generation, credentials, stops: true, needsOnlyLogin, inactiveToSet: [] }
+  return { ...goal, generation, credentials, stops: true, needsOnlyLogin, inactiveUsersToSet: [] }
 }
 
 /** If no HSM has changed, applications can start again even though the state lacks their password. */
 function restartGoalOf(stage: StageRun, goal: RegionGoal): RegionGoal | null {
-  if (goal.wasRefusing || mayBeWritten(stage, goal)) return null
+  if (goal.wasRefusing || mayHaveSentWrite(stage, goal)) return null
   return { ...goal, isUnstored: true, credentials: goal.published, needsOnlyLogin: () => true }
 }
 
@@ -137,14 +137,14 @@ function restartGoalOf(stage: StageRun, goal: RegionGoal): RegionGoal | null {
  * That happens after two writes in a row got no answer, or one after a signal. ECS kills a task two
  * minutes after SIGTERM, so the undo may never get past this wait.
  */
-async function undo(failed: StageRun, goal: RegionGoal): Promise<void> {
-  const { family, sessions, guard, leases, retries, progress } = failed
+async function undo(failedStage: StageRun, goal: RegionGoal): Promise<void> {
+  const { family, sessions, guard, leases, retries, progress } = failedStage
   // `changing` keeps the new generation during this wait, so that a failover needn't wait too.
-  await awaitInFlightWrites(failed, [goal])
+  await awaitInFlightWrites(failedStage, [goal])
 
   const writer = new HsmWriter(family, [goal], sessions, guard, leases, retries)
   writer.stopCopying()
-  const stage = beginStage(failed, [goal], writer)
+  const stage = beginStage(failedStage, [goal], writer)
   async function relist(): Promise<ActiveClusterWithState[]> {
     goal.clusters = await listActiveClusters(stage, goal)
     return changedTargets(goal)
@@ -156,10 +156,10 @@ async function undo(failed: StageRun, goal: RegionGoal): Promise<void> {
     await recordBegin(stage)
     await retries.withBackoff(
       goal.region.name,
-      async (isRepeated) =>
-        setPasswords(stage, isRepeated ? await reconnect(stage, relist) : clusters, relist),
+      async (isRetry) =>
+        setPasswords(stage, isRetry ? await reconnect(stage, relist) : clusters, relist),
       {
-        limitMs: TRY_BRIEFLY_MS,
+        limitMs: SHORT_RETRY_LIMIT_MS,
         isRetryable: (error) => error instanceof HsmFailure && error.kind === 'unreachable',
       },
     )

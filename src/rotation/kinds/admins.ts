@@ -21,7 +21,7 @@ import {
   type GivenPasswords,
   type LeasedContext,
   storedHistory,
-  withOwnDecision,
+  withCallerDecision,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import { BASE_KIND } from './base.js'
@@ -44,10 +44,10 @@ export const ADMINS_KIND: ChangeKind = {
 async function confirmCurrent(context: LeasedContext): Promise<ConfirmedCredential[]> {
   const { members } = context.family.settings
   const confirmed: ConfirmedCredential[] = []
-  for (const listed of context.regions) {
-    const { name, secrets } = listed.region
+  for (const listedRegion of context.regions) {
+    const { name, secrets } = listedRegion.region
     for (const member of members.filter(({ region }) => region === name)) {
-      const { user, password } = await findCredential(context, listed, member)
+      const { user, password } = await findCredential(context, listedRegion, member)
       confirmed.push({ user, password, clusterId: member.clusterId })
     }
     // Keep the passwords in the admin's secrets too, because this run will overwrite them. A person
@@ -91,10 +91,10 @@ function choose(
     // Only the very first password gets a decision, so that `password get --at` finds it.
     history =
       history.decisions.length === 0
-        ? withOwnDecision(context, history, adopted, { kind: 'adopt' })
+        ? withCallerDecision(context, history, adopted, { kind: 'adopt' })
         : withGeneration(history, adopted)
   }
-  return desiredEverywhere(context, withOwnDecision(context, history, next, { kind: 'rotate' }))
+  return desiredEverywhere(context, withCallerDecision(context, history, next, { kind: 'rotate' }))
 }
 
 /** Returns the generation of an interrupted run, if any, which this run then finishes. */

@@ -1,5 +1,5 @@
 import type { ChangeKind } from '../model/change-kind.js'
-import { failOverIfLost } from '../model/remedies.js'
+import { failoverStepIfLost } from '../model/remedies.js'
 
 /** What most kinds of change do. Each kind begins with this, and says only where it differs. */
 export const BASE_KIND: Omit<ChangeKind, 'name' | 'choose'> = {
@@ -9,7 +9,7 @@ export const BASE_KIND: Omit<ChangeKind, 'name' | 'choose'> = {
   confirmCurrent: async () => [],
   needsNoChange: () => false,
   notes: () => [],
-  remedyForUnusableRegion: failOverIfLost,
+  remedyForUnusableRegion: failoverStepIfLost,
   toRepeat: null,
   rejoin: null,
 }

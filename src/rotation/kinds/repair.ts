@@ -25,7 +25,7 @@ import {
   type LeasedContext,
   nothingToSet,
   storedHistory,
-  withOwnDecision,
+  withCallerDecision,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import {
@@ -67,13 +67,13 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
 
 /** `repair --restart`: a repair that runs the hooks in every Region, also where the password works. */
 export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
-  const plain = repairKind(options)
+  const repair = repairKind(options)
   return {
-    ...plain,
+    ...repair,
     restartsAll: true,
-    requireReady(context, given) {
+    requireReady(context, givenPasswords) {
       requireAfterChange(context)
-      plain.requireReady(context, given)
+      repair.requireReady(context, givenPasswords)
     },
     // `rotate resume` wouldn't run the hooks in the remaining Regions.
     toRepeat: { kind: 'rehearsal' },
@@ -81,19 +81,19 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
 }
 
 /** Returns the passwords to set: those that a person gave, or else the desired or the published ones. */
-function credentialsToSet(context: ChangeContext, given: GivenPasswords): Credential[] {
+function credentialsToSet(context: ChangeContext, givenPasswords: GivenPasswords): Credential[] {
   const { settings } = context.family
   const desired = credentialsOf(settings, desiredGeneration(storedHistory(context)))
   return onePerIdentity(settings, [
-    ...given.current,
+    ...givenPasswords.current,
     ...desired,
     ...allPublishedCredentials(context),
   ])
 }
 
-function requireReady(context: ChangeContext, given: GivenPasswords): void {
+function requireReady(context: ChangeContext, givenPasswords: GivenPasswords): void {
   const { family } = context
-  const credentials = credentialsToSet(context, given)
+  const credentials = credentialsToSet(context, givenPasswords)
   const [user] = identitiesWithoutPassword(family.settings, credentials).flat()
   if (user !== undefined) {
     throw new LockstepError(
@@ -102,7 +102,7 @@ function requireReady(context: ChangeContext, given: GivenPasswords): void {
       stepForUnknownPassword(context, user),
     )
   }
-  requireNoDrift(context, given, 'repair', credentials)
+  requireNoDrift(context, givenPasswords, 'repair', credentials)
 }
 
 function requireAfterChange({ family: { settings } }: ChangeContext): void {
@@ -120,37 +120,40 @@ function requireAfterChange({ family: { settings } }: ChangeContext): void {
  */
 async function confirmCurrent(
   context: LeasedContext,
-  given: GivenPasswords,
+  givenPasswords: GivenPasswords,
 ): Promise<Credential[]> {
   const { regions } = context
   const history = storedHistory(context)
   const published = allPublishedCredentials(context)
-  const clusters = regions.flatMap((listed) => listed.clusters)
-  const unknown = credentialsToSet(context, given).filter(
+  const clusters = regions.flatMap((listedRegion) => listedRegion.clusters)
+  const unknownCredentials = credentialsToSet(context, givenPasswords).filter(
     (credential) => !isKnownCredential(history, credential),
   )
-  for (const credential of unknown) {
-    if (includesCredential(given.current, credential) && includesCredential(published, credential))
+  for (const credential of unknownCredentials) {
+    if (
+      includesCredential(givenPasswords.current, credential) &&
+      includesCredential(published, credential)
+    )
       continue
-    const message = await tryCurrentPassword(context, given, clusters, credential)
+    const message = await tryCurrentPassword(context, givenPasswords, clusters, credential)
     if (message === null) continue
     // Typing a secret's password would confirm it without a login. If the person has just typed this
     // one, only setting it as a new password is left.
-    const otherWay = wasTyped(given, credential)
+    const alternative = wasTyped(givenPasswords, credential)
       ? stepForRefusedPassword(context, credential.user, 'if-typed-correctly')
       : stepForUnknownPassword(context, credential.user)
-    throw currentRefusedError(context, given, credential, message, otherWay)
+    throw currentRefusedError(context, givenPasswords, credential, message, alternative)
   }
-  return unknown
+  return unknownCredentials
 }
 
-function choose(context: ChangeContext, given: GivenPasswords): DesiredPasswords {
-  const credentials = credentialsToSet(context, given)
+function choose(context: ChangeContext, givenPasswords: GivenPasswords): DesiredPasswords {
+  const credentials = credentialsToSet(context, givenPasswords)
   if (credentials.length === 0) return nothingToSet(context)
   const history = storedHistory(context)
   const stored = generationWith(history, credentials)
   const generation = stored ?? newGeneration(credentials, 'given', context.family.clock.now())
   // This adds no decision if the generation is the desired one already.
-  const decided = withOwnDecision(context, history, generation, { kind: 'adopt' })
-  return desiredEverywhere(context, decided, stored ? undefined : generation)
+  const newHistory = withCallerDecision(context, history, generation, { kind: 'adopt' })
+  return desiredEverywhere(context, newHistory, stored ? undefined : generation)
 }

@@ -19,12 +19,12 @@ import {
   type GivenPasswords,
   nothingToSet,
   storedHistory,
-  withOwnDecision,
+  withCallerDecision,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import { allPublishedCredentials, requireNoDrift } from '../model/current-passwords.js'
 import type { PlanNote } from '../model/plan-note.js'
-import { inputsOf, stepForRefusedPassword } from '../model/remedies.js'
+import { stepForRefusedPassword, stepInputsOfChange } from '../model/remedies.js'
 import { BASE_KIND } from './base.js'
 
 export function rollbackKind(): ChangeKind {
@@ -37,7 +37,7 @@ export function rollbackKind(): ChangeKind {
   }
 }
 
-function requireReady(context: ChangeContext, given: GivenPasswords): void {
+function requireReady(context: ChangeContext, givenPasswords: GivenPasswords): void {
   const { family } = context
   const credentials = credentialsOf(family.settings, rollbackTarget(storedHistory(context)))
   if (!hasAllCredentials(family.settings, credentials)) {
@@ -47,7 +47,7 @@ function requireReady(context: ChangeContext, given: GivenPasswords): void {
       remedyWithoutTarget(context),
     )
   }
-  requireNoDrift(context, given, 'rollback', credentials)
+  requireNoDrift(context, givenPasswords, 'rollback', credentials)
 }
 
 /** A rotation refuses a password that is still in a secret, but a repair takes it from a person. */
@@ -57,7 +57,11 @@ function remedyWithoutTarget(context: ChangeContext): Step | null {
     (credential) => !isKnownCredential(history, credential),
   )
   if (published) {
-    const advice = adviseTypingCurrent(inputsOf(context), published.user, 'if-secret-has-previous')
+    const advice = adviseTypingCurrent(
+      stepInputsOfChange(context),
+      published.user,
+      'if-secret-has-previous',
+    )
     return toStep(advice, context.family)
   }
   const { alternate, users } = context.family.settings
@@ -68,8 +72,8 @@ function choose(context: ChangeContext): DesiredPasswords {
   const history = storedHistory(context)
   const target = rollbackTarget(history)
   if (target === undefined) return nothingToSet(context)
-  const decided = withOwnDecision(context, history, target, { kind: 'rollback' })
-  return desiredEverywhere(context, decided)
+  const newHistory = withCallerDecision(context, history, target, { kind: 'rollback' })
+  return desiredEverywhere(context, newHistory)
 }
 
 /** Says which rotation is undone, since a person may have pasted this command without knowing that. */

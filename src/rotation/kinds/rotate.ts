@@ -23,7 +23,7 @@ import {
   type LeasedContext,
   type PasswordSources,
   storedHistory,
-  withOwnDecision,
+  withCallerDecision,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import {
@@ -34,7 +34,7 @@ import {
   tryCurrentPassword,
 } from '../model/current-passwords.js'
 import type { PlanNote } from '../model/plan-note.js'
-import { familyStep, stepForUnknownPassword } from '../model/remedies.js'
+import { familyNextStep, stepForUnknownPassword } from '../model/remedies.js'
 import { BASE_KIND } from './base.js'
 
 export interface RotationOptions {
@@ -93,28 +93,29 @@ function requireOnePublishedUser(context: ChangeContext): void {
     })),
   )
   const [first] = published
-  const other = published.find(({ user }) => first && !sameUser(user, first.user))
-  if (first === undefined || other === undefined) return
+  const differing = published.find(({ user }) => first && !sameUser(user, first.user))
+  if (first === undefined || differing === undefined) return
   throw new LockstepError(
     'UNFINISHED_CHANGE',
     new Message(
       "the Regions' applications have different users",
-      `${first.region} has ${first.user.name}, and ${other.region} has ${other.user.name}. A new password for either one would stop applications.`,
+      `${first.region} has ${first.user.name}, and ${differing.region} has ${differing.user.name}. A new password for either one would stop applications.`,
     ),
-    familyStep(context),
+    familyNextStep(context),
   )
 }
 
 async function confirmCurrent(
   context: LeasedContext,
-  given: GivenPasswords,
+  givenPasswords: GivenPasswords,
 ): Promise<Credential[]> {
   const { family, request } = context
   const history = storedHistory(context)
-  const current = credentialsInUse(context, given.current)
-  const unknown = current.filter((credential) => !isKnownCredential(history, credential))
-  const canAdopt = unknown.length > 0 && hasAllCredentials(family.settings, current)
-  if (canAdopt && (await sourceAccepts(context, given, unknown))) return current
+  const current = credentialsInUse(context, givenPasswords.current)
+  const unknownCredentials = current.filter((credential) => !isKnownCredential(history, credential))
+  const canAdopt = unknownCredentials.length > 0 && hasAllCredentials(family.settings, current)
+  if (canAdopt && (await tryOnSourceCluster(context, givenPasswords, unknownCredentials)))
+    return current
   if (request.attempt && history.decisions.length === 0) {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
@@ -130,22 +131,22 @@ async function confirmCurrent(
  * If it refuses a password from a secret, the rotation goes on with a warning. If it refuses one
  * that a person gave, this throws.
  */
-async function sourceAccepts(
+async function tryOnSourceCluster(
   context: LeasedContext,
-  given: GivenPasswords,
+  givenPasswords: GivenPasswords,
   credentials: readonly Credential[],
 ): Promise<boolean> {
   const [source] = context.regions.flatMap(({ clusters }) => clusters)
   if (source === undefined) return false
   for (const credential of credentials) {
-    const message = await tryCurrentPassword(context, given, [source], credential)
+    const message = await tryCurrentPassword(context, givenPasswords, [source], credential)
     if (message === null) continue
-    if (includesCredential(given.current, credential)) {
-      const otherWay = {
+    if (includesCredential(givenPasswords.current, credential)) {
+      const alternative = {
         instruction:
           'A rotation also works if you give no current password, but then you may have no rollback.',
       }
-      throw currentRefusedError(context, given, credential, message, otherWay)
+      throw currentRefusedError(context, givenPasswords, credential, message, alternative)
     }
     const warning = message.withDetails("So you can't roll back to the current password.")
     context.family.io.report({ type: 'warning', message: warning })
@@ -156,11 +157,11 @@ async function sourceAccepts(
 
 function choose(
   context: ChangeContext,
-  given: GivenPasswords,
+  givenPasswords: GivenPasswords,
   confirmed: readonly Credential[],
 ): DesiredPasswords {
   const { settings, clock } = context.family
-  const current = credentialsInUse(context, given.current)
+  const current = credentialsInUse(context, givenPasswords.current)
   let history = storedHistory(context)
 
   // A current password that is unknown and wasn't confirmed may have replaced the stored one after a
@@ -168,16 +169,20 @@ function choose(
   const isStored = current.every((credential) => isKnownCredential(history, credential))
   const adopted = confirmed.length > 0 ? newGeneration(confirmed, 'given', clock.now()) : undefined
   const previous = isStored ? generationInUse(context) : adopted
-  if (adopted) history = withOwnDecision(context, history, adopted, { kind: 'adopt' })
+  if (adopted) history = withCallerDecision(context, history, adopted, { kind: 'adopt' })
 
   const users = usersToSet(settings, current)
-  const own = given.next.filter((credential) =>
+  const givenCredentials = givenPasswords.next.filter((credential) =>
     users.some((user) => sameUser(user, credential.user)),
   )
   const generated = users.map((user) => ({ user, password: generatePassword() }))
-  const credentials = onePerIdentity(settings, [...own, ...generated])
-  const next = newGeneration(credentials, own.length > 0 ? 'given' : 'generated', clock.now())
-  history = withOwnDecision(context, history, next, { kind: 'rotate', previous: previous?.id })
+  const credentials = onePerIdentity(settings, [...givenCredentials, ...generated])
+  const next = newGeneration(
+    credentials,
+    givenCredentials.length > 0 ? 'given' : 'generated',
+    clock.now(),
+  )
+  history = withCallerDecision(context, history, next, { kind: 'rotate', previous: previous?.id })
   return desiredEverywhere(context, history, adopted)
 }
 

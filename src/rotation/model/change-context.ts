@@ -87,7 +87,7 @@ export function storedHistory({ regions }: ChangeContext): History {
 }
 
 /** Adds a decision of this run's caller to a history. See `withDecision`. */
-export function withOwnDecision(
+export function withCallerDecision(
   { family, request, caller }: ChangeContext,
   history: History,
   generation: Generation,
@@ -142,10 +142,10 @@ export function conditionInChange(
  */
 export function losesService(
   scope: ChangeScope,
-  listed: ListedRegion,
+  listedRegion: ListedRegion,
   current: readonly Credential[],
   next: readonly Credential[],
 ): boolean {
-  const { isDown } = CONDITIONS[conditionInChange(scope, listed, current)]
-  return isDown || replacesPublishedPassword(listed.region, current, next)
+  const { isDown } = CONDITIONS[conditionInChange(scope, listedRegion, current)]
+  return isDown || replacesPublishedPassword(listedRegion.region, current, next)
 }

@@ -35,13 +35,16 @@ export interface ChangeKind {
   sources(context: ChangeContext): PasswordSources
 
   /** Throws if the change must not be made. The plan asks, and so does the run, with the leases. */
-  requireReady(context: ChangeContext, given: GivenPasswords): void
+  requireReady(context: ChangeContext, givenPasswords: GivenPasswords): void
 
   /**
    * Tries current passwords that the state lacks, and returns those that may be stored.
    * @throws {LockstepError} if the change can't be made without one that was refused
    */
-  confirmCurrent(context: LeasedContext, given: GivenPasswords): Promise<ConfirmedCredential[]>
+  confirmCurrent(
+    context: LeasedContext,
+    givenPasswords: GivenPasswords,
+  ): Promise<ConfirmedCredential[]>
 
   /**
    * Chooses the passwords to set, without any I/O. The plan calls it with placeholders and nothing
@@ -49,7 +52,7 @@ export interface ChangeKind {
    */
   choose(
     context: ChangeContext,
-    given: GivenPasswords,
+    givenPasswords: GivenPasswords,
     confirmed: readonly ConfirmedCredential[],
   ): DesiredPasswords
 
@@ -57,7 +60,11 @@ export interface ChangeKind {
    * Tells whether a Region gets no write and no hook, although `choose` has a generation for it. The
    * plan asks, and the run asks again once it has tried the applications' passwords.
    */
-  needsNoChange(context: ChangeContext, listed: ListedRegion, choice: DesiredPasswords): boolean
+  needsNoChange(
+    context: ChangeContext,
+    listedRegion: ListedRegion,
+    desiredPasswords: DesiredPasswords,
+  ): boolean
 
   /** Returns this kind's notes for the plan, about what a person might not expect. */
   notes(context: ChangeContext, placeholders: GivenPasswords, sources: PasswordSources): PlanNote[]

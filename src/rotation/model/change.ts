@@ -48,7 +48,7 @@ export interface ChangeRequest {
    * With `--all`, returns why no further stage may begin, as an error's message. It's null as long
    * as the other families are fine.
    */
-  blockerElsewhere?(): string | null
+  otherFamilyBlocker?(): string | null
   /**
    * Shows plans, and asks one question about those that have no blocker. In a dry run, the answer is
    * ignored.

@@ -42,7 +42,7 @@ import {
   type LeasedContext,
   storedHistory,
 } from './change-context.js'
-import { inputsOf } from './remedies.js'
+import { stepInputsOfChange } from './remedies.js'
 
 /** Returns the passwords that the Regions have published, in the order of the Regions. */
 export function allPublishedCredentials({ family, regions }: ChangeContext): Credential[] {
@@ -55,20 +55,24 @@ export function allPublishedCredentials({ family, regions }: ChangeContext): Cre
  */
 export function credentialsInUse(
   context: ChangeContext,
-  given: readonly Credential[],
+  givenCredentials: readonly Credential[],
 ): Credential[] {
   const { settings } = context.family
   const stored = credentialsOf(settings, generationInUse(context))
-  return onePerIdentity(settings, [...given, ...allPublishedCredentials(context), ...stored])
+  return onePerIdentity(settings, [
+    ...givenCredentials,
+    ...allPublishedCredentials(context),
+    ...stored,
+  ])
 }
 
 /** Returns the family's users, without the inactive user of `alternate`. */
 export function usersInUse(
   context: ChangeContext,
-  given: readonly Credential[],
+  givenCredentials: readonly Credential[],
 ): readonly HsmUserRef[] {
   const { alternate, users } = context.family.settings
-  return alternate ? [credentialsInUse(context, given)[0]?.user ?? users[0]] : users
+  return alternate ? [credentialsInUse(context, givenCredentials)[0]?.user ?? users[0]] : users
 }
 
 /**
@@ -113,21 +117,21 @@ export function currentSources(
  */
 export function requireNoDrift(
   context: ChangeContext,
-  given: GivenPasswords,
+  givenPasswords: GivenPasswords,
   change: string,
   toSet: readonly Credential[],
 ): void {
   const { family, regions } = context
   const { settings } = family
   const history = storedHistory(context)
-  const undecided = appIdentitiesOf(settings).filter(
-    (appIdentity) => !credentialFor(appIdentity, given.current),
+  const undecidedIdentities = appIdentitiesOf(settings).filter(
+    (appIdentity) => !credentialFor(appIdentity, givenPasswords.current),
   )
   for (const { region } of regions) {
     const credential = driftedCredentials(settings, region, history).find(
-      (one) =>
-        !includesCredential(toSet, one) &&
-        undecided.some((appIdentity) => credentialFor(appIdentity, [one])),
+      (drifted) =>
+        !includesCredential(toSet, drifted) &&
+        undecidedIdentities.some((appIdentity) => credentialFor(appIdentity, [drifted])),
     )
     if (credential === undefined) continue
     throw new LockstepError(
@@ -136,7 +140,7 @@ export function requireNoDrift(
         `${region.name} has a password of ${credential.user.name} that lockstep didn't set`,
         `It's in that Region's secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
-      toStep(adviceForDrift(inputsOf(context)), context.family),
+      toStep(adviceForDrift(stepInputsOfChange(context)), context.family),
     )
   }
 }
@@ -148,52 +152,52 @@ export function requireNoDrift(
  */
 export async function tryCurrentPassword(
   { guard }: LeasedContext,
-  given: GivenPasswords,
+  givenPasswords: GivenPasswords,
   clusters: readonly ActiveClusterWithState[],
   credential: Credential,
 ): Promise<Message | null> {
-  const untried = clusters.filter((cluster) => !hasRefused(cluster, credential))
+  const untriedClusters = clusters.filter((cluster) => !hasRefused(cluster, credential))
   const failures: FailedLogin[] = []
   for (const cluster of clusters) {
     const result = await guard.tryPassword(cluster, credential)
     if (result.accepted.length > 0) return null
     failures.push(...result.failures)
   }
-  if (wasTyped(given, credential))
-    for (const cluster of untried) await clearRefusal(cluster, credential)
+  if (wasTyped(givenPasswords, credential))
+    for (const cluster of untriedClusters) await clearRefusal(cluster, credential)
   const where = formatList(clusters.map(formatCluster))
   return describeFailedLogins(where, credential.user, failures, 'the current password')
 }
 
 /**
  * Returns the error for a current password that was refused.
- * @param otherWay how to go on without that password
+ * @param alternative how to go on without that password
  */
 export function currentRefusedError(
   { family, regions }: ChangeContext,
-  given: GivenPasswords,
+  givenPasswords: GivenPasswords,
   credential: Credential,
   message: Message,
-  otherWay: Step | null,
+  alternative: Step | null,
 ): LockstepError {
   const listings = regions.flatMap((region) => region.listings)
   if (isLockedEverywhere(listings, credential.user)) {
     const lock = `Failed logins have locked ${credential.user.name} on every cluster, so its password can't be tested.`
-    return new LockstepError('LOGIN_REFUSED', message, lock).withRemedy(otherWay)
+    return new LockstepError('LOGIN_REFUSED', message, lock).withRemedy(alternative)
   }
-  const isTyped = wasTyped(given, credential)
-  const again = isTyped
+  const isTyped = wasTyped(givenPasswords, credential)
+  const retryStep = isTyped
     ? rerunStep(family.io, 'Type the password again')
     : rerunStep(family.io, 'Try the same password once more', { retry: true })
-  const Refusal = isTyped ? MistypedPasswordError : LockstepError
+  const ErrorClass = isTyped ? MistypedPasswordError : LockstepError
   const warning = 'Check the password, since about five failed logins lock a user.'
   // A person has had a second try by then, so a command that needs no further one is better.
-  return new Refusal('LOGIN_REFUSED', message, warning)
-    .withRemedy(otherWay)
-    .withRemedy(otherWay?.command ? null : again)
+  return new ErrorClass('LOGIN_REFUSED', message, warning)
+    .withRemedy(alternative)
+    .withRemedy(alternative?.command ? null : retryStep)
 }
 
 /** Tells whether a person has typed this current password at a prompt. */
-export function wasTyped(given: GivenPasswords, credential: Credential): boolean {
-  return includesCredential(typedCredentials(given.current), credential)
+export function wasTyped(givenPasswords: GivenPasswords, credential: Credential): boolean {
+  return includesCredential(typedCredentials(givenPasswords.current), credential)
 }

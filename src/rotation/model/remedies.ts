@@ -30,14 +30,14 @@ export interface UnusableRegion {
  * Returns the usual way past an unusable Region. It's never `--skip`: that Region may be down, and the
  * change would then stop the Regions that are left.
  */
-export function failOverIfLost(context: ChangeContext, unusable: UnusableRegion): Step | null {
+export function failoverStepIfLost(context: ChangeContext, unusable: UnusableRegion): Step | null {
   const { name, mayBeLost, hasOthers } = unusable
   const seen = new Map([[name, { probe: 'unreachable' } as const]])
-  return hasOthers && mayBeLost ? familyStep(context, { seen }) : null
+  return hasOthers && mayBeLost ? familyNextStep(context, { seen }) : null
 }
 
 /** Returns the family's next step, for an error that it covers. */
-export function familyStep(context: ChangeContext, facts?: RunFacts): Step | null {
+export function familyNextStep(context: ChangeContext, facts?: RunFacts): Step | null {
   return nextStep(context.family, regionsByName(context), context.request.skip, facts)
 }
 
@@ -47,7 +47,7 @@ export function stepForRefusedPassword(
   user: HsmUserRef,
   reason: Reason,
 ): Step | null {
-  const inputs = inputsOf(context)
+  const inputs = stepInputsOfChange(context)
   const advice = canRotate(inputs)
     ? (adviseTypingNew(inputs, user, reason) ?? adviseRotation(inputs, 'if-no-password-works'))
     : adviceForDrift(inputs)
@@ -56,14 +56,14 @@ export function stepForRefusedPassword(
 
 /** Returns the step for a user whose password lockstep doesn't know, and a person may or may not. */
 export function stepForUnknownPassword(context: ChangeContext, user: HsmUserRef): Step {
-  const inputs = inputsOf(context)
+  const inputs = stepInputsOfChange(context)
   const typeCurrent = adviseTypingCurrent(inputs, user, 'if-password-known')
   const alternative = canRotate(inputs) ? adviseRotation(inputs, 'if-password-unknown') : undefined
   return toStep({ ...typeCurrent, alternative }, context.family)
 }
 
 /** Returns what the steps in `advice/` need to know about a change's family. */
-export function inputsOf(context: ChangeContext): StepInputs {
+export function stepInputsOfChange(context: ChangeContext): StepInputs {
   return stepInputs(context.family, regionsByName(context), context.request.skip)
 }
 

@@ -41,7 +41,7 @@ export function withInFlightWrite(
  * the lease, that run may just have sent a command, which counts as a late one. That also holds
  * for a run that is known to be killed, since nothing says when it was.
  */
-export function inFlightOnTaking(
+export function inFlightAfterAcquire(
   state: RegionState,
   now: number,
   responseTimeoutMs: number,
@@ -61,9 +61,14 @@ export function earliestSafeWriteAt(
   credentials: readonly Credential[],
 ): number {
   if (state.inFlight === null || credentials.length === 0) return 0
-  const late = credentialsOf(family.settings, generationById(state, state.inFlight.generation))
+  const inFlightCredentials = credentialsOf(
+    family.settings,
+    generationById(state, state.inFlight.generation),
+  )
   // For the admins, any such write could change the very admin whose old password this run uses.
   const isHarmless =
-    late.length > 0 && includesCredentials(credentials, late) && rulesOf(kind).subject !== 'admins'
+    inFlightCredentials.length > 0 &&
+    includesCredentials(credentials, inFlightCredentials) &&
+    rulesOf(kind).subject !== 'admins'
   return isHarmless ? 0 : Date.parse(state.inFlight.until)
 }

@@ -25,7 +25,7 @@ export interface InactiveUser {
  * there after a leak.
  * @param active what the change gives to the applications
  */
-export function inactiveToSet(
+export function inactiveUsersToSet(
   context: ChangeContext,
   kind: ChangeKind,
   { region, clusters }: ListedRegion,
@@ -40,16 +40,16 @@ export function inactiveToSet(
   if (credential === undefined) return []
 
   const inUse = credentialFor([credential.user], publishedCredentials(settings, region))
-  const refusing = context.regions
-    .flatMap((one) => one.clusters)
-    .filter((one) => hasRefused(one, credential))
+  const refusingClusters = context.regions
+    .flatMap((listedRegion) => listedRegion.clusters)
+    .filter((cluster) => hasRefused(cluster, credential))
   return clusters
     .filter((cluster) => isFromBackup(cluster, credential.user))
     .filter((cluster) => !inUse || hasRefused(cluster, inUse))
     .map((cluster) => ({
       cluster,
       credential,
-      isSuspect: refusing.some(({ clusterId }) => clusterId !== cluster.clusterId),
+      isSuspect: refusingClusters.some(({ clusterId }) => clusterId !== cluster.clusterId),
     }))
 }
 
@@ -58,8 +58,8 @@ function isFromBackup(
   { state, clusterId, role, targets }: ActiveClusterWithState,
   user: HsmUserRef,
 ): boolean {
-  const verified = state.document.clusters[clusterId]?.hsms ?? []
-  if (hsmIdsOf(targets).some((hsmId) => verified.includes(hsmId))) return false
+  const verifiedHsmIds = state.document.clusters[clusterId]?.hsms ?? []
+  if (hsmIdsOf(targets).some((hsmId) => verifiedHsmIds.includes(hsmId))) return false
   // A cluster that was never cold keeps its passwords, even if AWS has replaced all its HSMs.
   return role === 'cold' || userRecord(state.document, clusterId, user).generation === null
 }

@@ -32,14 +32,14 @@ import { conditionInChange, storedHistory } from '../model/change-context.js'
 import { affectsApplications, rulesOf } from '../model/change-rules.js'
 import type { PlanNote, PlannedWait } from '../model/plan-note.js'
 import { earliestSafeWriteAt } from './in-flight-writes.js'
-import { inactiveToSet } from './inactive-user.js'
+import { inactiveUsersToSet } from './inactive-user.js'
 import {
   expectedStages,
   outdatedSecrets,
   type Plan,
   type RegionPlan,
   stopsApplications,
-  workingToStop,
+  workingRegionsToStop,
 } from './plan.js'
 import { predictCommands, predictUserCreation } from './predict-writes.js'
 import { bakeTimeOf, regionNames } from './stages.js'
@@ -49,12 +49,14 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
   const { family, kind, request, blocker } = plan
   const { settings } = family
   const [first] = readableRegions(plan.allRegions)
-  const credentials = [...plan.choice.byRegion.values()].flatMap((one) =>
-    credentialsOf(settings, one),
+  const credentials = [...plan.desiredPasswords.byRegion.values()].flatMap((generation) =>
+    credentialsOf(settings, generation),
   )
   const users = credentials.length > 0 ? credentials.map(({ user }) => user) : settings.users
   const stages = blocker ? [] : expectedStages(plan)
-  const inactive = stages.flat().flatMap((one) => inactiveToSet(plan, kind, one, one.expected))
+  const inactiveUsers = stages
+    .flat()
+    .flatMap((regionPlan) => inactiveUsersToSet(plan, kind, regionPlan, regionPlan.expected))
   return {
     family: settings.name,
     kind: kind.name,
@@ -64,31 +66,37 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     by: plan.caller,
     hooks: (['before-change', 'after-change'] as const).filter((name) => settings.hooks[name]),
     utility: plan.sessions.client.utility,
-    users: [...new Set([...users, ...inactive.map((one) => one.credential.user)].map(formatUser))],
+    users: [
+      ...new Set(
+        [...users, ...inactiveUsers.map(({ credential }) => credential.user)].map(formatUser),
+      ),
+    ],
     password: passwordToSet(plan),
     finishes: unfinishedChangeKind(plan, stages.flat()),
     setsKnownPassword: blocker === null && rulesOf(kind).password !== 'new',
     maySet: blocker === null && credentials.length > 0,
     regions: settings.regions.map((name) => summarizePlannedRegion(plan, name)),
     stages: stages.map((stage) =>
-      stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
+      stage.map((regionPlan) =>
+        summarizeStageRegion(plan, regionPlan, regionPlan === stages[0]?.[0]),
+      ),
     ),
     risk: riskOf(plan, stages),
     returning: kind.rejoin?.returning ?? [],
     copiesKeys:
       Boolean(kind.rejoin?.copiesKeys) && capabilitiesOf(plan.sessions.client.utility).listsKeys,
-    bakeTimeMs: bakeTimeOf(settings, kind, plan.choice.history),
+    bakeTimeMs: bakeTimeOf(settings, kind, plan.desiredPasswords.history),
     pauseBefore: request.pauseBefore ?? null,
     restartsAll: kind.restartsAll,
-    notes: blocker ? [] : notesOn(plan, stages.flat()),
+    notes: blocker ? [] : collectNotes(plan, stages.flat()),
     wait: blocker ? null : plannedWait(plan),
-    takesOver: holdersOf(plan, liveLease),
-    killedRuns: holdersOf(plan, killedLease),
+    takesOver: leaseHolders(plan, liveLease),
+    killedRuns: leaseHolders(plan, killedLease),
     blocker,
   }
 }
 
-function holdersOf({ family, regions }: Plan, leaseOf: typeof liveLease): string[] {
+function leaseHolders({ family, regions }: Plan, leaseOf: typeof liveLease): string[] {
   const leases = regions.flatMap(
     ({ region }) => leaseOf(region.state.document, family.clock.now()) ?? [],
   )
@@ -99,8 +107,9 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   const { regions: skipped } = plan.request.skip
   // Stopped Regions come first, so only those of a family without stages share one with others.
   const [first = []] = stages
-  const stopped = workingToStop(plan, first).length > 0 ? regionNames(first.filter(isStopped)) : []
-  const stops = workingToStop(plan, stages.flat())
+  const stopped =
+    workingRegionsToStop(plan, first).length > 0 ? regionNames(first.filter(isStopped)) : []
+  const stops = workingRegionsToStop(plan, stages.flat())
   const down = [...skipped, ...stopped]
   const lost = plan.kind.rejoin?.returning ?? plan.request.skip.lost
   const withTraffic = lost.length > 0 ? stops.filter((name) => !lost.includes(name)) : []
@@ -110,27 +119,32 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   return { stops, down, hasTraffic: false }
 }
 
-function passwordToSet({ kind, allRegions, choice, sources }: Plan): PlanSummary['password'] {
+function passwordToSet({
+  kind,
+  allRegions,
+  desiredPasswords,
+  sources,
+}: Plan): PlanSummary['password'] {
   const { password } = rulesOf(kind)
   if (password === 'new' && sources.next.length === 0) return 'generated'
   if (password !== 'stored') return password
-  const [chosen] = choice.byRegion.values()
+  const [generation] = desiredPasswords.byRegion.values()
   const regions = readableRegions(allRegions)
   const history = historyOf(regions)
-  const stored = generationById(history, chosen?.id)
+  const stored = generationById(history, generation?.id)
   if (stored === undefined) return 'current'
-  const name = hasSameDecision(history, choice.history)
+  const name = hasSameDecision(history, desiredPasswords.history)
     ? desiredPasswordName(regions)
-    : rulesOfLastDecision(choice.history).passwordName
+    : rulesOfLastDecision(desiredPasswords.history).passwordName
   return { createdAt: stored.createdAt, name }
 }
 
 /** Returns the kind of the unfinished change that this plan finishes, or null if there is none. */
 function unfinishedChangeKind(
   { family }: Plan,
-  changed: readonly RegionPlan[],
+  changedRegions: readonly RegionPlan[],
 ): PlanSummary['finishes'] {
-  const finished = changed.find(({ region: { state }, expected }) => {
+  const finished = changedRegions.find(({ region: { state }, expected }) => {
     const desired = credentialsOf(family.settings, desiredGeneration(state.document))
     return isUnfinished(state.document) && includesCredentials(desired, expected)
   })
@@ -138,19 +152,19 @@ function unfinishedChangeKind(
 }
 
 function summarizePlannedRegion(plan: Plan, name: RegionName): RegionSummary {
-  const planned = plan.regions.find(({ region }) => region.name === name)
-  if (planned === undefined) {
+  const regionPlan = plan.regions.find(({ region }) => region.name === name)
+  if (regionPlan === undefined) {
     const blocker = plan.blockers.get(name) ?? null
     const leftOut = plan.request.skip.lost.includes(name) ? 'lost' : 'skipped'
     const state = blocker ? 'unknown' : leftOut
     return { region: name, state, account: null, blocker }
   }
-  const state = planned.clusters.length > 0 ? 'running' : 'cold'
-  return { region: name, state, account: accountOf(planned.callerArn), blocker: null }
+  const state = regionPlan.clusters.length > 0 ? 'running' : 'cold'
+  return { region: name, state, account: accountOf(regionPlan.callerArn), blocker: null }
 }
 
-function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): StageRegion {
-  const { region, clusters, expected } = planned
+function summarizeStageRegion(plan: Plan, regionPlan: RegionPlan, isFirst: boolean): StageRegion {
+  const { region, clusters, expected } = regionPlan
   const { changing } = region.state.document
   const published = publishedCredentials(plan.family.settings, region)
   return {
@@ -159,24 +173,24 @@ function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): Sta
       clusterId,
       hsmIds: hsmIdsOf(targets),
     })),
-    commands: predictCommands(plan, planned, isFirst),
-    stops: stopsApplications(plan, planned),
+    commands: predictCommands(plan, regionPlan, isFirst),
+    stops: stopsApplications(plan, regionPlan),
     awaitsHook:
-      isStopped(planned) &&
+      isStopped(regionPlan) &&
       String(changing?.error) === 'HOOK_FAILED' &&
       !replacesPublishedPassword(region, published, expected),
-    isDegraded: conditionInChange(plan, planned) === 'degraded',
-    publishes: outdatedSecrets(planned).map(({ secret }) => secret.name),
+    isDegraded: conditionInChange(plan, regionPlan) === 'degraded',
+    publishes: outdatedSecrets(regionPlan).map(({ secret }) => secret.name),
   }
 }
 
-/** @param changed the Regions of all stages */
-function notesOn(plan: Plan, changed: readonly RegionPlan[]): PlanNote[] {
+/** @param changedRegions the Regions of all stages */
+function collectNotes(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNote[] {
   return [
     ...plan.kind.notes(plan, plan.placeholders, plan.sources),
-    ...changed.flatMap((planned) => notesOnRegion(plan, planned)),
-    ...notesOnKeys(plan, changed),
-    ...notesOnSigners(changed),
+    ...changedRegions.flatMap((regionPlan) => notesOnRegion(plan, regionPlan)),
+    ...notesOnKeys(plan, changedRegions),
+    ...notesOnSigners(changedRegions),
   ]
 }
 
@@ -185,11 +199,14 @@ function plannedWait(plan: Plan): PlannedWait | null {
   const now = family.clock.now()
   const desired = credentialsOf(family.settings, desiredGeneration(storedHistory(plan)))
   const waits = regions.map(({ region, expected }) => {
-    const taken = { ...region.state.document, inFlight: plan.inFlight.get(region.name) ?? null }
+    const leasedState = {
+      ...region.state.document,
+      inFlight: plan.inFlight.get(region.name) ?? null,
+    }
     return {
       region: region.name,
-      ms: earliestSafeWriteAt(plan, taken, expected) - now,
-      resumeMs: earliestSafeWriteAt(plan, taken, desired) - now,
+      ms: earliestSafeWriteAt(plan, leasedState, expected) - now,
+      resumeMs: earliestSafeWriteAt(plan, leasedState, desired) - now,
     }
   })
   const where = waits.filter(({ ms }) => ms > 0).map(({ region }) => region)
@@ -202,10 +219,10 @@ function plannedWait(plan: Plan): PlannedWait | null {
   }
 }
 
-function notesOnKeys(plan: Plan, changed: readonly RegionPlan[]): PlanNote[] {
+function notesOnKeys(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNote[] {
   const { settings } = plan.family
   if (!settings.alternate) return []
-  const switching = changed.filter(({ region, clusters, expected }) => {
+  const switching = changedRegions.filter(({ region, clusters, expected }) => {
     const published = publishedCredentials(settings, region)
     // A person who fills an empty secret with the current password switches no user.
     if (published.length === 0 && passwordToSet(plan) === 'current') return false
@@ -224,8 +241,8 @@ function notesOnSigners(regions: readonly RegionPlan[]): PlanNote[] {
   return [{ type: 'needs-signatures', signers, writesPerTarget }]
 }
 
-function notesOnRegion(plan: Plan, planned: RegionPlan): PlanNote[] {
-  const { region, clusters, expected } = planned
+function notesOnRegion(plan: Plan, regionPlan: RegionPlan): PlanNote[] {
+  const { region, clusters, expected } = regionPlan
   const notes: PlanNote[] = []
   if (region.state.damage) notes.push({ type: 'replaces-damaged-state', region: region.name })
   for (const secret of region.secrets) {
@@ -234,13 +251,13 @@ function notesOnRegion(plan: Plan, planned: RegionPlan): PlanNote[] {
   }
   for (const { clusterId } of clusters.filter(({ coversAllHsms }) => !coversAllHsms))
     notes.push({ type: 'skipped-hsm', clusterId })
-  return [...notes, ...expected.flatMap(({ user }) => notesOnMissingUser(plan, planned, user))]
+  return [...notes, ...expected.flatMap(({ user }) => notesOnMissingUser(plan, regionPlan, user))]
 }
 
-function notesOnMissingUser(plan: Plan, planned: RegionPlan, user: HsmUserRef): PlanNote[] {
-  const lacking = planned.listings.filter(({ users }) => lacksUser(users, user))
+function notesOnMissingUser(plan: Plan, regionPlan: RegionPlan, user: HsmUserRef): PlanNote[] {
+  const lacking = regionPlan.listings.filter(({ users }) => lacksUser(users, user))
   if (lacking.length === 0) return []
   const targets = lacking.map(({ target }) => formatTarget(target))
-  const action = predictUserCreation(plan, planned, user, lacking)
+  const action = predictUserCreation(plan, regionPlan, user, lacking)
   return [{ type: 'missing-user', user: user.name, targets, action }]
 }

@@ -62,8 +62,8 @@ import type { ChangeKind } from '../model/change-kind.js'
 import { affectsApplications, rulesOf } from '../model/change-rules.js'
 import { usersInUse } from '../model/current-passwords.js'
 import { chooseDowntime } from '../model/downtime.js'
-import { familyStep } from '../model/remedies.js'
-import { inFlightOnTaking } from './in-flight-writes.js'
+import { familyNextStep } from '../model/remedies.js'
+import { inFlightAfterAcquire } from './in-flight-writes.js'
 import { regionNames, requirePausable, stagesOf } from './stages.js'
 
 /** What a command asks for, and what it has to work with. */
@@ -74,15 +74,15 @@ interface PlanInput extends Pick<ChangeContext, 'family' | 'request'> {
 }
 
 /** A plan whose passwords are chosen, but whose Regions haven't been examined yet. */
-interface Draft extends PlanInput, ChangeContext {
+interface DraftPlan extends PlanInput, ChangeContext {
   readonly sources: PasswordSources
   readonly placeholders: GivenPasswords
   /** What the kind of change has chosen with the `placeholders`. The run lets it choose again. */
-  readonly choice: DesiredPasswords
+  readonly desiredPasswords: DesiredPasswords
 }
 
 /** What a command would do. Only a plan without a blocker may be passed to `converge`. */
-export interface Plan extends Draft {
+export interface Plan extends DraftPlan {
   /** The Regions that have no blocker. */
   readonly regions: readonly RegionPlan[]
   readonly blockers: ReadonlyMap<RegionName, LockstepError>
@@ -123,22 +123,22 @@ export async function buildPlan(input: PlanInput): Promise<Plan> {
   requireDistinctAddresses(clusters)
 
   const draft = draftPlan(input)
-  const results = [...input.allRegions].map(async ([name, region]) => ({
+  const pendingResults = [...input.allRegions].map(async ([name, region]) => ({
     name,
     result:
       region instanceof LockstepError ? region : await catchExpected(planRegion(draft, region)),
   }))
-  const planned = await settleAll(results)
-  const regions = withoutErrors(planned.map(({ result }) => result))
+  const results = await settleAll(pendingResults)
+  const regions = withoutErrors(results.map(({ result }) => result))
   const blockers = new Map<RegionName, LockstepError>()
-  for (const { name, result } of planned) {
+  for (const { name, result } of results) {
     if (!(result instanceof LockstepError)) continue
     blockers.set(name, result.withRemedy(remedyForBlocker(draft, regions, name, result)))
   }
   // What to do about a Region that may be lost comes before any other advice.
   const errors = [...blockers.values()]
   const blocker = errors.find(isUnreachableError) ?? errors[0] ?? null
-  const caller = regions[0] ? await callerOf(input, regions[0]) : ''
+  const caller = regions[0] ? await fetchCallerIdentity(input, regions[0]) : ''
   const plan = { ...draft, regions, caller, blockers, blocker }
   const familyBlocker = blocker ?? (await catchExpected(requireFamilyReady(plan)))
   if (familyBlocker) return { ...plan, blocker: familyBlocker }
@@ -153,30 +153,36 @@ export async function buildPlan(input: PlanInput): Promise<Plan> {
 export function expectedStages(plan: Plan): RegionPlan[][] {
   const { kind, regions } = plan
   const changed = regions.filter(
-    (one) => one.expected.length > 0 && !kind.needsNoChange(plan, one, plan.choice),
+    (regionPlan) =>
+      regionPlan.expected.length > 0 &&
+      !kind.needsNoChange(plan, regionPlan, plan.desiredPasswords),
   )
   return stagesOf(plan, kind, changed)
 }
 
 /** Tells whether a plan expects that a Region's applications must stop. */
-export function stopsApplications(input: PlanInput, planned: RegionPlan): boolean {
+export function stopsApplications(input: PlanInput, regionPlan: RegionPlan): boolean {
   const { family, kind } = input
   const { settings } = family
-  const published = publishedCredentials(settings, planned.region)
+  const published = publishedCredentials(settings, regionPlan.region)
   const downtime = chooseDowntime(kind, {
-    losesService: losesService(input, planned, published, planned.expected),
+    losesService: losesService(input, regionPlan, published, regionPlan.expected),
     hasStopHook: Boolean(settings.hooks['before-change']),
   })
   return downtime === 'stop'
 }
 
 /** Returns those of these Regions whose applications work now, and would be stopped. */
-export function workingToStop(input: PlanInput, regions: readonly RegionPlan[]): RegionName[] {
+export function workingRegionsToStop(
+  input: PlanInput,
+  regions: readonly RegionPlan[],
+): RegionName[] {
   if (rulesOf(input.kind).isEmergency) return []
   const running = regions.filter(
-    (one) => one.clusters.length > 0 && !CONDITIONS[conditionInChange(input, one)].isDown,
+    (regionPlan) =>
+      regionPlan.clusters.length > 0 && !CONDITIONS[conditionInChange(input, regionPlan)].isDown,
   )
-  return regionNames(running.filter((one) => stopsApplications(input, one)))
+  return regionNames(running.filter((regionPlan) => stopsApplications(input, regionPlan)))
 }
 
 /** Returns a Region's secrets that don't have the expected passwords yet, and must be written. */
@@ -187,23 +193,28 @@ export function outdatedSecrets({
   return region.secrets.filter((secret) => expected.length > 0 && !secret.hasOneOf(expected))
 }
 
-function draftPlan(input: PlanInput): Draft {
+function draftPlan(input: PlanInput): DraftPlan {
   const { family, kind, allRegions, sessions } = input
   const readable = readableRegions(allRegions)
   const inFlight = new Map(
     readable.map(({ name, state }) => [
       name,
-      inFlightOnTaking(state.document, family.clock.now(), sessions.client.responseTimeoutMs),
+      inFlightAfterAcquire(state.document, family.clock.now(), sessions.client.responseTimeoutMs),
     ]),
   )
-  const regions = readable.map((region) => unexamined(input, region))
+  const regions = readable.map((region) => withoutListings(input, region))
   const context = { ...input, regions, inFlight, caller: '' }
   const sources = kind.sources(context)
   const placeholders = {
     current: sources.current.map(placeholderFor),
     next: sources.next.map(placeholderFor),
   }
-  return { ...context, sources, placeholders, choice: kind.choose(context, placeholders, []) }
+  return {
+    ...context,
+    sources,
+    placeholders,
+    desiredPasswords: kind.choose(context, placeholders, []),
+  }
 }
 
 function placeholderFor({ user }: UserPasswordSource): GivenCredential {
@@ -211,14 +222,14 @@ function placeholderFor({ user }: UserPasswordSource): GivenCredential {
 }
 
 /** Returns a Region with its active HSMs, whose users haven't been listed yet. */
-function unexamined({ family, request, sessions }: PlanInput, region: Region): ListedRegion {
+function withoutListings({ family, request, sessions }: PlanInput, region: Region): ListedRegion {
   const { utility } = sessions.client
   const clusters = activeClustersWithState(family.settings, region, utility, request.skip)
   return { region, clusters, listings: [] }
 }
 
 /** Plans one Region, or throws its first blocker. */
-async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
+async function planRegion(draft: DraftPlan, region: Region): Promise<RegionPlan> {
   const { family, kind, request } = draft
   const { settings } = family
   const damage = family.states.damageError(region.state)
@@ -226,30 +237,35 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
   if (damage && (!request.takeOver || rulesOf(kind).isEmergency)) throw damage
   if (!request.takeOver) requireNotInUse(draft, region)
 
-  const listed = unexamined(draft, region)
-  const { clusters } = listed
-  const expected = credentialsOf(settings, draft.choice.byRegion.get(region.name))
+  const listedRegion = withoutListings(draft, region)
+  const { clusters } = listedRegion
+  const expected = credentialsOf(settings, draft.desiredPasswords.byRegion.get(region.name))
   // In a Region that will be left alone if it works, an HSM that is still starting is no blocker.
-  const isBystander =
+  const expectsNoChange =
     expected.length === 0 ||
-    (clusters.length > 0 && kind.needsNoChange(draft, listed, draft.choice))
-  if (!isBystander) requireChangeable(settings.members, region.clusters, request.skip)
+    (clusters.length > 0 && kind.needsNoChange(draft, listedRegion, draft.desiredPasswords))
+  if (!expectsNoChange) requireChangeable(settings.members, region.clusters, request.skip)
   for (const secret of outdatedSecrets({ region, expected }))
     secret.requirePublishable(settings, readableRegions(draft.allRegions))
 
   const listings = settleAll(
-    clusters.map((cluster) => planCluster(draft, cluster, expected, isBystander)),
+    clusters.map((cluster) => planCluster(draft, cluster, expected, expectsNoChange)),
   )
   const callerArn = findCaller(family.aws, family.scopeOf(region.name))
   await settleAll<unknown>([listings, callerArn])
-  return { ...listed, expected, callerArn: await callerArn, listings: (await listings).flat() }
+  return {
+    ...listedRegion,
+    expected,
+    callerArn: await callerArn,
+    listings: (await listings).flat(),
+  }
 }
 
 /**
  * Throws if another run has the Region's lease, or if the change must not start over an unfinished
  * one. `--take-over` overrides both.
  */
-function requireNotInUse(draft: Draft, { state }: Region): void {
+function requireNotInUse(draft: DraftPlan, { state }: Region): void {
   const { family, request, kind } = draft
   const lease = liveLease(state.document, family.clock.now())
   const mustFinish = isUnfinished(state.document) && rulesOf(kind).refusesUnfinished
@@ -264,7 +280,7 @@ function requireNotInUse(draft: Draft, { state }: Region): void {
         `${family.settings.name} is in use by ${lease.holder}`,
         `If that run was killed, it blocks others until ${formatMinute(lease.until)}.`,
       ),
-      mustFinish ? familyStep(draft) : (takeOver ?? wait),
+      mustFinish ? familyNextStep(draft) : (takeOver ?? wait),
     )
   }
   if (mustFinish) {
@@ -272,24 +288,24 @@ function requireNotInUse(draft: Draft, { state }: Region): void {
     throw new LockstepError(
       'UNFINISHED_CHANGE',
       new Message("the last password change isn't finished", startOver),
-      familyStep(draft),
+      familyNextStep(draft),
     )
   }
 }
 
 /**
  * Lists the users on each of a cluster's targets, and checks that the admin can change them.
- * @param isBystander whether the admin probably won't log in, so that an earlier refusal is no blocker
+ * @param expectsNoChange whether the admin probably won't log in, so that an earlier refusal is no blocker
  */
 async function planCluster(
   { family, request, sessions }: PlanInput,
   cluster: ActiveClusterWithState,
   expected: readonly Credential[],
-  isBystander: boolean,
+  expectsNoChange: boolean,
 ): Promise<TargetPlan[]> {
   if (expected.length === 0) return []
   const adminState = await requireAdminAllowed(
-    adminScopeOf(family, cluster, request.retry || isBystander),
+    adminScopeOf(family, cluster, request.retry || expectsNoChange),
     cluster,
   )
   const session = await sessions.get('user', cluster.targets)
@@ -337,7 +353,7 @@ function requireNoPromptInHook(settings: FamilySettings): void {
  */
 function requireUsersExist(plan: Plan): void {
   const history = storedHistory(plan)
-  const listings = plan.regions.flatMap((planned) => planned.listings)
+  const listings = plan.regions.flatMap((regionPlan) => regionPlan.listings)
   for (const user of usersInUse(plan, plan.placeholders.current)) {
     if (!hasPasswordFor(history, user)) requireUserListed(listings, user)
   }
@@ -345,11 +361,11 @@ function requireUsersExist(plan: Plan): void {
 
 /**
  * Returns the remedy for a Region that doesn't answer, or whose cluster can't be changed.
- * @param others the Regions without a blocker
+ * @param otherRegions the Regions without a blocker
  */
 function remedyForBlocker(
-  draft: Draft,
-  others: readonly RegionPlan[],
+  draft: DraftPlan,
+  otherRegions: readonly RegionPlan[],
   name: RegionName,
   error: LockstepError,
 ): Step | null {
@@ -359,7 +375,11 @@ function remedyForBlocker(
   const mayBeLost = isUnreachable || clusters.every((cluster) => activeHsms(cluster).length === 0)
   return (
     remedyForUnreachableHsms(draft, clusters, error) ??
-    draft.kind.remedyForUnusableRegion(draft, { name, mayBeLost, hasOthers: others.length > 0 })
+    draft.kind.remedyForUnusableRegion(draft, {
+      name,
+      mayBeLost,
+      hasOthers: otherRegions.length > 0,
+    })
   )
 }
 
@@ -375,7 +395,7 @@ function remedyForUnreachableHsms(
 ): Step | null {
   if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return null
   const { clusterId, hsmIds } = error.where
-  const cluster = clusters.find((one) => one.clusterId === clusterId)
+  const cluster = clusters.find((candidate) => candidate.clusterId === clusterId)
   const active = cluster ? activeHsms(cluster, request.skip) : []
   if (hsmIds.length === 0 || hsmIds.length >= active.length) return null
   const purpose = `If the other HSMs work, go on without ${formatList(hsmIds)}`
@@ -385,7 +405,10 @@ function remedyForUnreachableHsms(
 }
 
 /** Returns who makes a decision. Without a role, the plan has asked AWS already. */
-async function callerOf({ family }: PlanInput, { region, callerArn }: RegionPlan): Promise<string> {
+async function fetchCallerIdentity(
+  { family }: PlanInput,
+  { region, callerArn }: RegionPlan,
+): Promise<string> {
   const scope = family.scopeOf(region.name)
   return scope.roleArn === undefined ? callerArn : describeCaller(family.aws, scope)
 }

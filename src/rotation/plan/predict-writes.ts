@@ -13,16 +13,16 @@ import type { MissingUserNote } from '../model/plan-note.js'
 import type { Plan, RegionPlan } from './plan.js'
 
 /** Predicts which of the utility's commands `HsmWriter` will use in a Region. */
-export function predictCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): string[] {
+export function predictCommands(plan: Plan, regionPlan: RegionPlan, isFirst: boolean): string[] {
   const { settings } = plan.family
-  const { region, listings, expected } = planned
+  const { region, listings, expected } = regionPlan
   if (listings.length === 0) return []
   const { commands, copyReplacesPassword } = capabilitiesOf(plan.sessions.client.utility)
   const { setPassword, copyUser } = commands
   if (!copyReplacesPassword) return [setPassword]
   const isKept = includesCredentials(publishedCredentials(settings, region), expected)
-  if (isKept && !isStopped(planned)) return [`${setPassword} where needed`]
-  if (hasQuorum(planned) || rulesOf(plan.kind).subject === 'admins') return [setPassword]
+  if (isKept && !isStopped(regionPlan)) return [`${setPassword} where needed`]
+  if (hasQuorum(regionPlan) || rulesOf(plan.kind).subject === 'admins') return [setPassword]
   if (!isFirst) return [copyUser]
   return listings.length > 1 ? [setPassword, copyUser] : [setPassword]
 }
@@ -33,7 +33,7 @@ export function predictCommands(plan: Plan, planned: RegionPlan, isFirst: boolea
  */
 export function predictUserCreation(
   plan: Plan,
-  planned: RegionPlan,
+  regionPlan: RegionPlan,
   user: HsmUserRef,
   lacking: readonly UserListing[],
 ): MissingUserNote['action'] {
@@ -44,7 +44,7 @@ export function predictUserCreation(
       const row = findUser(source.users, user)
       return row !== undefined && lacking.every(({ users }) => canSyncUser(row, users))
     })
-  if (sources.length === 0 || hasQuorum(planned)) return 'create-without-keys'
+  if (sources.length === 0 || hasQuorum(regionPlan)) return 'create-without-keys'
   const clusters = sources.map(({ target }) => target.clusterId)
   const hasLocalSource = lacking.every(({ target }) => clusters.includes(target.clusterId))
   return hasLocalSource ? 'copy' : 'create-risking-keys'

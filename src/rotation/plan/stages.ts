@@ -26,43 +26,44 @@ export function stagesOf<T extends ListedRegion>(
   kind: ChangeKind,
   regions: readonly T[],
 ): T[][] {
-  function isUrgent(listed: T): boolean {
+  function isUrgent(listedRegion: T): boolean {
     return (
-      listed.region.state.document.changing !== null || isRefusing(conditionInChange(scope, listed))
+      listedRegion.region.state.document.changing !== null ||
+      isRefusing(conditionInChange(scope, listedRegion))
     )
   }
 
   const { settings } = scope.family
   if (regions.length === 0) return []
   const returning = regions.filter(({ region }) => kind.rejoin?.returning.includes(region.name))
-  const others = regions.filter((one) => !returning.includes(one))
+  const otherRegions = regions.filter((listedRegion) => !returning.includes(listedRegion))
   if (rulesOf(kind).rollout === 'all-at-once' || !hasStages(settings))
-    return [[...others, ...returning]]
+    return [[...otherRegions, ...returning]]
   if (returning.length > 0) {
-    const isDown = (one: T) => hasNoLogin(scope, one)
-    const inUsualOrder = (some: T[]) => stagesOf(scope, { ...kind, rejoin: null }, some)
+    const isDown = (listedRegion: T) => lacksWorkingLogin(scope, listedRegion)
+    const inUsualOrder = (subset: T[]) => stagesOf(scope, { ...kind, rejoin: null }, subset)
     return [
-      ...inUsualOrder(others.filter(isDown)),
+      ...inUsualOrder(otherRegions.filter(isDown)),
       returning.filter(isDown),
-      ...inUsualOrder(regions.filter((one) => !isDown(one))),
+      ...inUsualOrder(regions.filter((listedRegion) => !isDown(listedRegion))),
     ].filter((stage) => stage.length > 0)
   }
   const usual = usualStages(settings, regions).map((stage) =>
-    stage.filter((one) => !isStopped(one)),
+    stage.filter((listedRegion) => !isStopped(listedRegion)),
   )
   return [
     regions.filter(isStopped),
     ...usual.map((stage) => stage.filter(isUrgent)),
-    ...usual.map((stage) => stage.filter((one) => !isUrgent(one))),
+    ...usual.map((stage) => stage.filter((listedRegion) => !isUrgent(listedRegion))),
   ].filter((stage) => stage.length > 0)
 }
 
 /** Tells whether a Region is down, or has HSMs for which it has never published a password. */
-export function hasNoLogin(scope: ChangeScope, listed: ListedRegion): boolean {
+export function lacksWorkingLogin(scope: ChangeScope, listedRegion: ListedRegion): boolean {
   const { settings } = scope.family
-  const published = publishedCredentials(settings, listed.region)
-  const isUnknown = listed.clusters.length > 0 && !hasAllCredentials(settings, published)
-  return isUnknown || CONDITIONS[conditionInChange(scope, listed)].isDown
+  const published = publishedCredentials(settings, listedRegion.region)
+  const isUnknown = listedRegion.clusters.length > 0 && !hasAllCredentials(settings, published)
+  return isUnknown || CONDITIONS[conditionInChange(scope, listedRegion)].isDown
 }
 
 /** @throws {LockstepError} `USAGE` if `--pause-before` names no Region after the first stage */
@@ -74,14 +75,14 @@ export function requirePausable(
   const [first = [], ...later] = stages.map(regionNames)
   if (pauseBefore === undefined || later.flat().includes(pauseBefore)) return
   const fault = first.includes(pauseBefore) ? 'is in the first stage' : "isn't part of this change"
-  const choice =
+  const hint =
     later.length > 0
       ? `You can pause before ${formatList(later.flat(), 'or')}.`
       : 'This change has only one stage.'
   throw new LockstepError(
     'USAGE',
     `can't pause before ${pauseBefore}, which ${fault}`,
-    `${choice} To choose the order of the Regions, set "stages" for ${settings.name} in lockstep.yaml. A Region that is stopped or refuses its password always comes first.`,
+    `${hint} To choose the order of the Regions, set "stages" for ${settings.name} in lockstep.yaml. A Region that is stopped or refuses its password always comes first.`,
   )
 }
 
@@ -105,12 +106,18 @@ function usualStages<T extends ListedRegion>(
   { stages = [] }: FamilySettings,
   regions: readonly T[],
 ): T[][] {
-  const named = stages.map((names) => regions.filter(({ region }) => names.includes(region.name)))
-  const others = regions.filter((one) => !named.flat().includes(one))
+  const configuredStages = stages.map((names) =>
+    regions.filter(({ region }) => names.includes(region.name)),
+  )
+  const otherRegions = regions.filter(
+    (listedRegion) => !configuredStages.flat().includes(listedRegion),
+  )
   return [
-    ...named,
-    ...others.filter(({ clusters }) => clusters.length > 0).map((one) => [one]),
-    others.filter(({ clusters }) => clusters.length === 0),
+    ...configuredStages,
+    ...otherRegions
+      .filter(({ clusters }) => clusters.length > 0)
+      .map((listedRegion) => [listedRegion]),
+    otherRegions.filter(({ clusters }) => clusters.length === 0),
   ]
 }
 

@@ -14,7 +14,7 @@ import { renderError } from '../../../src/cli/views/errors.js'
 import { renderHistory } from '../../../src/cli/views/history.js'
 import { renderPlan } from '../../../src/cli/views/plan.js'
 import { describeNotes } from '../../../src/cli/views/plan-notes.js'
-import { planHeadline, questionAbout } from '../../../src/cli/views/plan-wording.js'
+import { planHeadline, planQuestion } from '../../../src/cli/views/plan-wording.js'
 import { renderStatus } from '../../../src/cli/views/status.js'
 import { ExternalCommand, LockstepCommand } from '../../../src/core/errors/command.js'
 import { ERROR_CODES, exitCodeOf, LockstepError } from '../../../src/core/errors/errors.js'
@@ -108,7 +108,7 @@ describe('screens', () => {
       failBackOne(family, { ...dryRun, isInteractive: true, confirm: world.confirm }),
     )
     const lines = world.plans.map(
-      (plan) => `${planHeadline(plan)}\n  ${String(questionAbout([plan]))}`,
+      (plan) => `${planHeadline(plan)}\n  ${String(planQuestion([plan]))}`,
     )
     expectScreen('plan-headlines.txt', lines.join('\n'))
   })
