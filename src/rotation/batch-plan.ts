@@ -13,13 +13,13 @@ import {
   resultOfUnappliedPlan,
 } from './run-change.js'
 
-/** The plans of one command. */
+/** The plans of all families that one command changes. */
 export interface BatchPlan {
-  /** The plan, or the error that came before it, of each family that needs a change. */
+  /** For each family that needs a change, its plan, or the error that prevented planning. */
   readonly byFamily: ReadonlyMap<FamilyContext, PlannedChange | LockstepError>
-  /** In the order of the families. */
+  /** The plans' summaries, in the order of the families. */
   readonly summaries: readonly PlanSummary[]
-  /** Whether a family may have to wait for others before its plan is applied. */
+  /** Whether a family may have to wait for others, so that its plan can be outdated by its turn. */
   readonly needsReplanning: boolean
 }
 
@@ -51,7 +51,7 @@ export async function confirmBatch(
 }
 
 /**
- * Applies one family's part, if the joint plan was confirmed. The family may have changed while it
+ * Applies one family's plan, if the batch was confirmed. The family may have changed while it
  * waited for its turn. So it's planned again, and a person is asked again if that plan differs.
  * @returns null if the family needs no change
  * @throws {LockstepError} as `runChange` does
@@ -72,7 +72,7 @@ export async function replanAndApply(
   return confirmAndApply(latestPlan, { isConfirmed: isSamePlan(latestPlan.summary, plan.summary) })
 }
 
-/** A wait doesn't count, because it gets shorter. */
+/** Tells whether two plans would do the same. Their waits may differ, since a wait gets shorter. */
 function isSamePlan(a: PlanSummary, b: PlanSummary): boolean {
   return isDeepStrictEqual({ ...a, wait: null }, { ...b, wait: null })
 }

@@ -41,7 +41,10 @@ export async function rotateAdmins(
   return result
 }
 
-/** The admins change on every cluster or on none, so this can't leave a lost Region out. */
+/**
+ * Throws if the family is failed over. The admins change on every cluster or on none, so this can't
+ * leave a lost Region out.
+ */
 async function requireNoOutage(family: FamilyContext): Promise<void> {
   const { allRegions, skip } = await readFamily(family, Skip.NOTHING)
   if (skip.lost.length === 0) return

@@ -18,14 +18,14 @@ import type { ChangeRequest, ChangeResult } from './model/change.js'
 import { planChange, runChange } from './run-change.js'
 import { rotateIfDue } from './schedule.js'
 
-/** A family that has failed, or wasn't read, has only an `CommandResult`. */
+/** One family's result. It's only a `CommandResult` if the family has failed, or needed no run. */
 type FamilyResult = CommandResult | ChangeResult
 
 /** What `rotate start --all` was asked to do. */
 export interface RotateAllRequest extends ChangeRequest {
   /** Whether to rotate only the families that are due, as with `--due`. */
   readonly due?: boolean | undefined
-  /** Called with each family's result as soon as that family's run has ended. */
+  /** Receives each family's result as soon as that family's run has ended. */
   onEnd?(result: FamilyResult): void
 }
 
@@ -47,7 +47,8 @@ export async function rotateAll(
   families: Families,
   { due, ...request }: RotateAllRequest,
 ): Promise<FamilyResult[]> {
-  // While a family is stopped, no other will begin, so no plan may tell a person to stop applications.
+  // While a family is stopped, no other will begin, so no plan may tell a person to stop
+  // applications.
   if (!due && ![...(await readBlockers(families)).values()].some(Boolean))
     return changeBatch(families, request, (family, skip) =>
       planChange(family, rotationKind(), { ...request, skip }),
@@ -61,8 +62,8 @@ export async function rotateAll(
 }
 
 /**
- * Resumes each family that has a Region that isn't up to date, after one question about all of them.
- * One family can block the others, as in `rotateAll`.
+ * Resumes each family that has a Region that isn't up to date, after one question about all of
+ * them. One family can block the others, as in `rotateAll`.
  *
  * This also repairs a family that is merely behind. A step that suggests `rotate resume --all`
  * doesn't say so, but the plan does.
@@ -93,6 +94,7 @@ async function changeBatch(
   })
 }
 
+/** Runs each family's change, and keeps track of which families block the others. */
 async function changeAll(
   families: Families,
   { onEnd }: RotateAllRequest,
@@ -111,7 +113,10 @@ async function changeAll(
   return results.map(toCommandResult)
 }
 
-/** A family that an earlier run has left stopped holds back those before it in the file too. */
+/**
+ * Reads every family, and returns for each why it blocks the others, or null. That way a family
+ * that an earlier run has left stopped also holds back those that come before it in lockstep.yaml.
+ */
 async function readBlockers(families: Families): Promise<Map<FamilyContext, string | null>> {
   const blockers = new Map<FamilyContext, string | null>()
   await families.readEach(async (family, skip) => {

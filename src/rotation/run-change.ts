@@ -1,4 +1,4 @@
-// Planning a change of passwords returns a value, and applying takes it. In between, a person is asked.
+// Runs a change of passwords for one family: makes a plan, asks a person, and applies the plan.
 
 import { LockstepError, Message, settleAll, throwIfInterrupted } from '../core/errors/errors.js'
 import { confirmInteractively } from '../core/io/io.js'
@@ -49,8 +49,8 @@ export async function runChange(
 }
 
 /**
- * Plans a change. The plan's `sessions` stay open, because starting a utility is slow. So pass it to
- * `confirmAndApply`, or close them.
+ * Plans a change. The plan's `sessions` stay open, because starting a utility is slow. So pass it
+ * to `confirmAndApply`, or close them.
  * @param alreadyRead the Regions, if the caller has read them to decide on this change. If a state
  * has been written since, the run stops before it changes any HSM.
  */
@@ -86,6 +86,10 @@ export async function planChange(
   }
 }
 
+/**
+ * Reads the Regions, unless the caller has, and then leaves out the lost ones if the kind skips
+ * them.
+ */
 async function readRegionsToChange(
   family: FamilyContext,
   kind: ChangeKind,
@@ -115,7 +119,8 @@ export async function confirmAndApply(
     const reason = plan.blocker ? null : request.otherFamilyBlocker?.()
     if (reason) {
       const blocked = resultWithoutChange(family, allRegions, 'blocked', request.skip)
-      // Applications that are stopped don't wait for another family. All else does, so there is no step.
+      // Only a family whose own applications are stopped goes on. Any other must wait for the
+      // blocking family, so its result has no next step.
       if (!blocked.status.regions.some(({ stopped }) => stopped)) return { ...blocked, reason }
     }
     const isApproved = isConfirmed || (await request.confirm([plan.summary]))
@@ -132,8 +137,10 @@ export async function confirmAndApply(
 }
 
 /**
- * A script's `--yes` was written before the failover. So it may rotate, or stop a Region that has the
- * traffic, only together with a `--skip` that names the lost Regions.
+ * Makes sure that a person knows of an outage before a change rotates, or stops a Region that has
+ * the traffic. A script's `--yes` was written before the failover, so it counts only together with
+ * a `--skip` that names the lost Regions. Otherwise this asks in the terminal.
+ * @throws {LockstepError} `APPROVAL_NEEDED`
  */
 async function requireOutageAcknowledged({
   family,
@@ -185,7 +192,7 @@ export function resultWithoutChange(
 }
 
 /**
- * Carries out a confirmed plan, and asks again for a password that was mistyped.
+ * Applies a confirmed plan, and asks again for a password that was mistyped.
  * @returns null if, with `alternate`, a person left the prompt for the current password empty. The
  * rotation is then for the other user, so the caller must plan again.
  */
@@ -210,6 +217,10 @@ async function applyPlan(plan: PlannedChange): Promise<ChangeResult | null> {
   return convergeResult && toChangeResult(plan, convergeResult)
 }
 
+/**
+ * Adds the outcome, the family's status and the next step to what `converge` has returned.
+ * @throws {LockstepError} `IN_USE` if another run has taken over
+ */
 function toChangeResult(
   plan: PlannedChange,
   { releaseErrors, seen, ...runResult }: ConvergeResult,

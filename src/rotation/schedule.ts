@@ -30,8 +30,8 @@ export type JobRequest = Pick<ChangeRequest, 'reason' | 'dryRun' | 'confirm' | '
 const MAX_ATTEMPTS = 4
 
 /**
- * A password is due early by this share of `every`, up to `MAX_EARLY_MS`. Otherwise a daily job
- * could miss `every: 1d` by seconds.
+ * The share of `every` by which a password is due early, up to `MAX_EARLY_MS`. Otherwise a daily
+ * job could miss `every: 1d` by seconds.
  */
 const EARLY_FRACTION = 0.05
 const MAX_EARLY_MS = 60 * 60_000
@@ -61,8 +61,9 @@ export async function rotateIfDue(
     return { ...resultWithoutChange(family, allRegions, outcome, skip), reason: explanation, next }
   }
 
-  // Only `status` has an outage whose Regions have left lockstep.yaml, and only `skip` one whose Region
-  // has a readable state, but another error.
+  // Both tests are needed. Only `status` shows an outage whose lost Regions have left
+  // lockstep.yaml. Only `skip` shows one that is recorded in a Region whose state was read, but
+  // which has another error.
   if (status.outage || skip.lost.length > 0) {
     const explanation = `it's failed over from ${formatList(status.outage?.lost ?? skip.lost)}`
     return withoutChange('on-hold', explanation)

@@ -33,7 +33,10 @@ export function planHeadline(plan: PlanSummary): string {
     : capitalize(action)
 }
 
-/** Returns the title above several plans of one command. Only a failover can have nothing but starts. */
+/**
+ * Returns the title above several plans of one command. Without any plan, the command is a failover
+ * that only starts cold clusters.
+ */
 export function batchHeadline(plans: readonly PlanSummary[]): string {
   const [first] = plans
   if (first === undefined || first.kind === 'failover') return 'Fail over'

@@ -1,5 +1,5 @@
-// The plan that the operator sees before confirming a change, and that `--dry-run` prints. It's the one
-// place that says what a command will stop or replace.
+// The plan that the operator sees before confirming a change, and that `--dry-run` prints. It's the
+// one place that says what a command will stop or replace.
 
 import { parseArn } from '../../aws/arn.js'
 import { groupBy } from '../../core/collections.js'
@@ -30,7 +30,10 @@ import {
   planQuestion,
 } from './plan-wording.js'
 
-/** A plan makes no login, so it can't know whether a person has changed the password. */
+/**
+ * The caveat of a plan that sets a known password. A plan makes no login, so it can't know whether
+ * a person has changed the password.
+ */
 const REPLACES_BY_HAND = 'any password set by hand, with downtime where a login fails'
 
 /** What a plan says about a Region's applications. */
@@ -71,7 +74,10 @@ export function renderPlan(plan: PlanSummary, verbose = false): Block[] {
   )
 }
 
-/** Renders the plans of one command. Several share one table, unless `verbose` asks for each in full. */
+/**
+ * Renders the plans of one command. Several share one table, unless `verbose` asks for each in
+ * full.
+ */
 export function renderPlans(
   plans: readonly PlanSummary[],
   starts: readonly StartPlan[] = [],
@@ -101,7 +107,10 @@ function renderBatchPlan(plans: readonly PlanSummary[], starts: readonly StartPl
   )
 }
 
-/** A family has one row, unless the downtime differs between its Regions. */
+/**
+ * Returns a family's rows in the table of several plans: one for each kind of downtime that its
+ * Regions have.
+ */
 function batchRows(plan: PlanSummary): Row[] {
   const { family, stages, returning, blocker } = plan
   if (blocker) return [[family, '-', paint('failed', `nothing: ${blocker.text.headline}`)]]
@@ -129,13 +138,15 @@ function describeRisk({ risk }: PlanSummary): Marked[] {
   return [problem('warning', `${text} For a while, you may have no Region that works.`)]
 }
 
+/** Chooses what the column "Downtime" says about a Region. */
 function downtimeOf(
   change: StageRegion,
   { hooks, password, restartsAll }: PlanSummary,
 ): keyof typeof DOWNTIMES {
   const { clusters, stops, awaitsHook, publishes, isDegraded } = change
   const canStop = hooks.includes('before-change')
-  // A repair reads `--current-password` only after the plan, so it can't know which Regions have it already.
+  // A repair reads `--current-password` only after the plan, so it can't know which Regions have it
+  // already.
   const isUnsure = password === 'current' && !restartsAll
   if (stops && canStop) return isUnsure ? 'maybe-by-hook' : 'by-hook'
   if (awaitsHook) return 'restart'
@@ -162,6 +173,7 @@ function passwordFacts(plan: PlanSummary): (Fact | false)[] {
   ]
 }
 
+/** Returns the facts that are shown once, however many plans there are. */
 function sharedFacts(
   plans: readonly PlanSummary[],
   starts: readonly StartPlan[] = [],
@@ -188,7 +200,10 @@ function sharedFacts(
   ]
 }
 
-/** Says where a plan would act, so that a person notices a wrong profile, or that it's only a rehearsal. */
+/**
+ * Returns the fact that says where a plan would act, so that a person notices a wrong profile, or
+ * that it's only the simulator.
+ */
 export function accountFact(simulated: boolean, names: readonly string[]): Fact {
   return [
     'Account',
@@ -218,7 +233,10 @@ function warningsOn(plan: PlanSummary): Marked[] {
   )
 }
 
-/** Without `before-change`, a person must stop the applications of every stage that this run will reach. */
+/**
+ * Returns the warning that a person must stop applications because there is no `before-change`, or
+ * null. It covers every stage that this run will reach.
+ */
 function describeManualStop(plan: PlanSummary): Message | null {
   const { stages, pauseBefore, kind } = plan
   const pause = stages.findIndex((stage) => stage.some(({ region }) => region === pauseBefore))

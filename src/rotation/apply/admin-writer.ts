@@ -17,14 +17,16 @@ import { type ClusterTargets, HsmWriter } from './hsm-writer.js'
  * state always knows one admin's working password, wherever the run stops.
  */
 export class AdminWriter extends HsmWriter {
-  override async logInAdmins(): Promise<void> {
-    // The run has tried the logins already, and each admin logs in when its turn comes.
-  }
+  /**
+   * Does nothing. The run has tried the logins already, and each admin logs in when its turn comes.
+   */
+  override async logInAdmins(): Promise<void> {}
 
-  override markUnknown(): void {
-    // One admin's password must stay known at all times, so `#setOtherAdmin` marks each as unknown
-    // only just before setting it.
-  }
+  /**
+   * Does nothing. One admin's password must stay known at all times, so `#setOtherAdmin` marks each
+   * as unknown only just before setting it.
+   */
+  override markUnknown(): void {}
 
   /**
    * Returns all targets, because the state records an admin's password only for a whole cluster.

@@ -33,11 +33,12 @@ const SIGNAL_LAG_MS = 250
 /** How long to wait before each repetition of an `after-change` that has failed. */
 const HOOK_PAUSES_MS = [2_000, 10_000]
 
-/** No working Region is stopped with AWS credentials that end sooner, and can't be renewed. */
+/** How long the AWS credentials must still be valid for a working Region to be stopped. */
 const MIN_CREDENTIALS_MS = 15 * 60_000
 
 /**
- * Before a stage, makes sure that lockstep and its hooks have AWS credentials that don't expire soon.
+ * Makes sure before a stage that lockstep and its hooks have AWS credentials that don't expire
+ * soon.
  * @throws {LockstepError} `AWS_SIGN_IN_FAILED`. But if applications are waiting for this stage, a
  * failed sign-in is ignored, since the credentials that are left may be enough to start them.
  */
@@ -106,7 +107,8 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
   await inEachRegion(stage, toPublish, { phase: 'publish' }, (goal) => publish(stage, goal))
   const stopped = goals.filter(isStopped)
   for (const goal of stopped) await inEachRegion(stage, [goal], null, () => restart(stage, goal))
-  // A hook that keeps failing must not hold up the other Regions, so they have all had a call by now.
+  // A hook that keeps failing must not hold up the other Regions, so they have all had a call by
+  // now.
   for (const goal of stopped) await repeatFailedHook(stage, goal)
   retries.disable(regionNames(goals))
 
@@ -123,7 +125,11 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
   await inEachRegion(stage, testable, null, (goal) => confirmKeys(stage, goal))
 }
 
-/** Makes the last contact with a Region that has just accepted a login. See `shareKeysAgain`. */
+/**
+ * Runs `shareKeysAgain` in a Region that has just accepted a login, and notes the result as that
+ * Region's last probe.
+ * @throws {LockstepError} as `shareKeysAgain` does
+ */
 export async function confirmKeys(stage: StageRun, goal: RegionGoal): Promise<void> {
   const error = await catchExpected(shareKeysAgain(stage, goal))
   stage.progress.lastProbe.set(goal.region.name, error ?? null)
@@ -148,10 +154,12 @@ async function repeatFailedHook(stage: StageRun, goal: RegionGoal): Promise<void
   }
 }
 
+/** Runs `after-change` if a Region needs it, and records that the Region is no longer stopped. */
 async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
   const { family, progress } = stage
   const region = goal.region.name
-  // A stage can fail before `before-change` has reached a Region. Leave its applications alone then.
+  // A stage can fail before `before-change` has reached a Region. Leave its applications alone
+  // then.
   if (!progress.needNoRestart.has(region)) {
     await prepareRejoinStart(stage, goal)
     // Applications can lock their user as they start, so only a later login shows that they work.
@@ -168,6 +176,7 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
   await recordRestart(stage, goal)
 }
 
+/** Confirms the leases and runs a hook for one Region, if the family has that hook. */
 async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promise<void> {
   const { family, request, leases, retries } = stage
   if (family.settings.hooks[name] === undefined) return
@@ -181,7 +190,8 @@ async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promi
     generation: goal.isUnstored ? 'none' : goal.generation.id,
     isJob: request.attempt !== undefined,
   }
-  // Stop nothing for a stage that can't go on. But start a Region whatever has become of the others.
+  // Stop nothing for a stage that can't go on. But start a Region whatever has become of the
+  // others.
   await leases.confirm(name === 'before-change' ? regionNames(stage.goals) : [region])
   stage.progress.needNoRestart.delete(region)
   try {

@@ -79,8 +79,8 @@ interface PublishedLogins {
 }
 
 /**
- * Lets the kind of change choose what to set, and tries the passwords that each Region's applications
- * have. Only refusals are written to the state.
+ * Lets the kind of change choose what to set, and tries the passwords that each Region's
+ * applications have. Only refusals are written to the state.
  * @throws {LockstepError} what the kind throws, such as `PASSWORD_UNKNOWN` or `LOGIN_REFUSED`
  */
 export async function buildGoals(
@@ -152,6 +152,7 @@ async function tryPublished(
   return tryLogins(plan, regionPlan, desiredPasswords.history, credentialsOf(settings, last))
 }
 
+/** Tries these passwords on each of a Region's clusters. */
 async function tryLogins(
   { family: { settings }, guard }: LeasedPlan,
   regionPlan: RegionPlan,
@@ -264,8 +265,8 @@ function publishedGenerationId(
   )
   if (isRecorded || !isAccepted) return lastPublished
   const generation = generationWith(history, credentials)
-  // A cold Region has no HSM to confirm the password in its secret. A failover sets `lastPublished`, so
-  // the secret alone must not be able to change `lastPublished`.
+  // A cold Region has no HSM to confirm the password in its secret. A failover sets
+  // `lastPublished`, so the secret alone must not be able to change `lastPublished`.
   if (clusters.length === 0 && generation?.id !== adopted?.id) return lastPublished
   return generation?.id ?? lastPublished
 }

@@ -140,7 +140,8 @@ async function prepare(
   const runGoals = await buildGoals({ ...plan, guard }, givenPasswords)
   const stages = stagesOf(plan, kind, runGoals.goals)
   requirePausable(settings, request, stages)
-  // The plan has let a Region pass that it expected to leave alone, but a login may have failed there.
+  // The plan has let a Region pass that it expected to leave alone, but a login may have failed
+  // there.
   for (const { region } of runGoals.goals)
     requireChangeable(settings.members, region.clusters, request.skip)
 
@@ -155,8 +156,9 @@ async function prepare(
 }
 
 /**
- * Starts the admins' utilities without waiting, since that takes about as long as getting the leases.
- * A failure shows when the session is used. With `syncUser`, it's too early to know a session's HSMs.
+ * Starts the admins' utilities without waiting, since that takes about as long as getting the
+ * leases. A failure shows when the session is used. With `syncUser`, it's too early to know a
+ * session's HSMs.
  */
 function openAdminSessions(plan: Plan): void {
   const { sessions } = plan
@@ -218,7 +220,10 @@ function requireNoPause({ family, request }: Run, goals: readonly RegionGoal[]):
   requireNoOtherFamilyBlocker(request, goals)
 }
 
-/** With `--all`, throws another family's blocker, unless this stage starts a stopped Region. */
+/**
+ * Throws if another family of an `--all` run blocks this one, unless this stage starts a stopped
+ * Region.
+ */
 function requireNoOtherFamilyBlocker(request: ChangeRequest, goals: readonly RegionGoal[]): void {
   const blocker = request.otherFamilyBlocker?.()
   if (blocker && !goals.some(isStopped)) throw new LockstepError('UNFINISHED_CHANGE', blocker)

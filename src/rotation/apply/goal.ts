@@ -14,25 +14,37 @@ export interface RegionGoal extends ListedRegion {
   /** The generation's passwords. */
   readonly credentials: readonly Credential[]
   /**
-   * Set for an undo that only starts applications whose passwords the state lacks. `credentials` are
-   * then those passwords, as far as the run knows them, and `generation` is that of the failed stage.
+   * Marks an undo that only starts applications, whose passwords the state lacks. `credentials` are
+   * then those passwords, as far as the run knows them, and `generation` is that of the failed
+   * stage.
    */
   readonly isUnstored?: true
-  /** With `alternate`, what to set for the other user on clusters that have started from a backup. */
+  /**
+   * The passwords to set for the inactive user of `alternate`, on clusters that have started from a
+   * backup.
+   */
   readonly inactiveUsersToSet: readonly InactiveUser[]
   /** What the state calls this change while it's unfinished. */
   readonly changingKind: ChangingKind
   /** The passwords that the Region's applications had when the run began. */
   readonly published: readonly Credential[]
-  /** What the state's `lastPublished` should say until the change is published, and after an undo. */
+  /**
+   * What the state's `lastPublished` should say until the change is published, and after an undo.
+   */
   readonly publishedId: string | null
   /** The Region's state before this run marked its clusters as unknown. */
   readonly stateBefore: RegionState
   /** Whether a whole cluster refused one of the `published` passwords when the run began. */
   readonly wasRefusing: boolean
-  /** Whether the Region's applications must stop before the passwords are set. */
+  /**
+   * Whether the Region is marked as stopped before its passwords are set, so that the family's
+   * hooks run. See `chooseDowntime`.
+   */
   readonly stops: boolean
-  /** The passwords that were accepted at the start of the run. Only those that name a cluster here count. */
+  /**
+   * The passwords that were accepted at the start of the run. The state records only those whose
+   * `clusterId` is in this Region.
+   */
   readonly accepted: readonly ConfirmedCredential[]
   /**
    * Tells whether a target should have this password already, so that a login replaces the write.

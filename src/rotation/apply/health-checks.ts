@@ -1,5 +1,6 @@
 // The logins that follow a change, and what a run can say about each Region at its end. The last
-// contact with a Region's HSMs decides whether the Region is said to work.
+// probe, which is the run's last attempt to use a Region's HSMs, decides whether the Region is said
+// to work.
 
 import {
   catchExpected,
@@ -19,10 +20,10 @@ import { listActiveClusters } from './set-passwords.js'
 
 const BAKE_LOGIN_EVERY_MS = 60_000
 
-/** Between two stages, a login that is younger than this isn't repeated. */
+/** How long a login counts as fresh, so that it isn't repeated between two stages. */
 const LOGIN_IS_FRESH_MS = 5_000
 
-/** The errors of a contact that has shown nothing about the password. */
+/** The errors of a probe that say nothing about whether the password is right. */
 const INCONCLUSIVE_ERRORS: readonly ErrorCode[] = [
   'HSM_UNREACHABLE',
   'CLUSTER_UNUSABLE',
@@ -51,8 +52,9 @@ export async function logInAgain(run: Run, goal: RegionGoal): Promise<void> {
 }
 
 /**
- * Logs in once more in Regions whose applications are running. Their HSMs may have stopped answering
- * since, or an application that was slow to restart may have locked the user with the old password.
+ * Logs in once more in Regions whose applications are running. Their HSMs may have stopped
+ * answering since, or an application that was slow to restart may have locked the user with the old
+ * password.
  */
 export async function requireStillWorking(run: Run, goals: readonly RegionGoal[]): Promise<void> {
   await settleAll(goals.map((goal) => logInAgain(run, goal)))
@@ -89,7 +91,11 @@ export function bake(stage: StageRun, limitMs: number): Promise<void> {
   })
 }
 
-/** Logs in again, but lets a Region pass that doesn't answer just now. */
+/**
+ * Logs in again, to notice a user that applications have locked. A Region that doesn't answer just
+ * now passes.
+ * @throws {LockstepError} `IN_USE`, or an error of the login such as `LOGIN_REFUSED`
+ */
 export async function requireUnlocked(stage: StageRun, goal: RegionGoal): Promise<void> {
   // A run that has taken over may have set another password, and the login would count as failed.
   const leaseError = await catchExpected(stage.leases.confirm([goal.region.name]))

@@ -94,7 +94,7 @@ export class HsmWriter {
     return clusters.map((cluster) => this.#syncSourceOf(cluster).region)
   }
 
-  /** From now on, sets each password by itself, so that no write needs another cluster. */
+  /** Turns `syncUser` off for passwords from now on, so that no write needs another cluster. */
   stopCopying(): void {
     this.#mayCopy = false
   }
@@ -135,7 +135,9 @@ export class HsmWriter {
     await settleAll(this.unverifiedTargets(clusters).map((rest) => this.setTargets(rest)))
   }
 
-  /** Sets and verifies a password that isn't part of the cluster's goal. */
+  /**
+   * Sets and verifies the inactive user's password, which isn't one of the goal's `credentials`.
+   */
   async setInactiveUser(cluster: ActiveClusterWithState, credential: Credential): Promise<void> {
     const session = await this.#logInAdmin(cluster)
     for (const target of cluster.targets) {
@@ -200,6 +202,11 @@ export class HsmWriter {
     return targets.slice(0, 1)
   }
 
+  /**
+   * Gives each of these targets its passwords, in turn. For each password, it takes the first way
+   * that works: a login alone, `syncUser`, or setting it. plan/predict-writes.ts predicts this for
+   * the plan.
+   */
   protected async setTargets({ cluster, targets }: ClusterTargets): Promise<void> {
     for (const target of targets) {
       for (const credential of this.goalOf(cluster).credentials) {
@@ -213,11 +220,15 @@ export class HsmWriter {
     }
   }
 
+  /** Notes that a target has just accepted all its passwords. */
   protected markVerified({ hsms }: Target): void {
     for (const { hsmId } of hsms) this.#verifiedAt.set(hsmId, this.family.clock.now())
   }
 
-  /** Call this after a refusal. Recording the cluster as verified would erase it from the state. */
+  /**
+   * Forgets that a cluster's HSMs were verified. Call it after a refusal, because recording the
+   * cluster as verified would erase that refusal from the state.
+   */
   #forgetVerified(cluster: ActiveClusterWithState): void {
     // The goal may still list HSMs that AWS has replaced since.
     const goalClusters = this.goalOf(cluster).clusters.filter(
@@ -314,7 +325,8 @@ export class HsmWriter {
     const failure = await this.#sendPassword(write, 'setPassword')
     if (failure === null || !lacksUser(await session.listUsers(target), credential.user))
       return failure
-    // Keys belong to a crypto user's ID, which a new user may not get again. So copy it if possible.
+    // Keys belong to a crypto user's ID, which a new user may not get again. So copy it if
+    // possible.
     const [source] = this.#syncSourceOf(cluster).targets
     const sources = credential.user.type === 'CU' ? new Set([...cluster.targets, source]) : []
     for (const from of sources) {
@@ -448,6 +460,7 @@ export class HsmWriter {
     return sameGeneration.flatMap(({ clusters }) => clusters)[0] ?? cluster
   }
 
+  /** Returns the goal of a cluster's Region. */
   protected goalOf(cluster: ActiveClusterWithState): RegionGoal {
     const goal = this.goals.find(({ region }) => region.name === cluster.region)
     if (goal === undefined) throw new Error(`${cluster.region} isn't part of this change`)

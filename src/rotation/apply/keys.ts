@@ -33,7 +33,7 @@ import { inPhase, isBeingChanged, type StageRun } from './run.js'
 import { listActiveClusters, reconnect } from './set-passwords.js'
 import { recordInactive } from './state-writes.js'
 
-/** The way out if lockstep can't log in as the inactive user, who then gets a new password. */
+/** The remedy if lockstep can't log in as the inactive user: a rotation gives it a new password. */
 const NEEDS_ROTATION = { needs: 'inactive-password', remedy: null } as const
 
 /**
@@ -69,8 +69,8 @@ async function setInactiveUser(
 }
 
 /**
- * Shares the former user's keys before applications get the next user. Only a rotation stops if that
- * fails. Other changes are urgent, and `shareKeysAgain` reports what is left.
+ * Shares the former user's keys before applications get the next user. Only a rotation stops if
+ * that fails. Other changes are urgent, and `shareKeysAgain` reports what is left.
  * @throws {LockstepError} `KEYS_MISSING` for a key that a rotation can't share
  */
 export async function shareKeys(stage: StageRun): Promise<void> {
@@ -123,6 +123,7 @@ export async function shareKeysAgain(stage: StageRun, goal: RegionGoal): Promise
   }
 }
 
+/** Tells whether a user sees only public keys on a cluster, or none. It lists them if necessary. */
 async function seesNoKey(
   { writer, progress }: StageRun,
   cluster: ActiveClusterWithState,

@@ -21,14 +21,14 @@ import { inFlightAfterAcquire, withInFlightWrite } from '../plan/in-flight-write
 import type { Retries } from './retries.js'
 
 /**
- * A lease lasts this long plus the response timeout, so that its holder's commands have timed out
- * by the time it expires.
+ * How long a lease lasts, not counting the response timeout. That is added, so that the holder's
+ * commands have timed out by the time the lease expires.
  */
 const LEASE_MS = 15 * 60_000
 const RENEW_AFTER_MS = 7 * 60_000
 /** How long a confirmation of a lease is trusted before the state must be read again. */
 const CONFIRMED_FOR_MS = 5_000
-/** Clusters that are set at the same time share a confirmation that is no older than this. */
+/** How long clusters that are set at the same time can share one confirmation. */
 const SHARED_FOR_MS = 1_000
 const CONFIRM_ATTEMPTS = 3
 
@@ -82,8 +82,8 @@ export class Leases {
   }
 
   /**
-   * Confirms all leases, and that no person has failed over since they were taken. A failover leaves
-   * the lease of a Region that is changing, so that the stage there can end.
+   * Confirms all leases, and that no person has failed over since they were taken. A failover
+   * leaves the lease of a Region that is changing, so that the stage there can end.
    * @throws {LockstepError} as `confirm` does
    */
   async confirmForStage(): Promise<void> {
@@ -92,6 +92,7 @@ export class Leases {
       throw new LeaseLostError('IN_USE', `a failover has taken over ${this.family.settings.name}`)
   }
 
+  /** Confirms these Regions' leases until all confirmations are fresh at the same moment. */
   async #confirmTogether(regions: readonly RegionName[]): Promise<void> {
     const { clock } = this.family
     const leases = regions.map((region) => this.#leaseOf(region))
@@ -118,8 +119,8 @@ export class Leases {
   }
 
   /**
-   * Notes that a write got no answer. `recordInFlightWrites` or `release` puts that into `inFlight`, so
-   * that a run with another password waits until the write can't arrive anymore.
+   * Notes that a write got no answer. `recordInFlightWrites` or `release` puts that into
+   * `inFlight`, so that a run with another password waits until the write can't arrive anymore.
    */
   noteInFlightWrite(region: RegionName, sentAt: number): void {
     const lease = this.#leaseOf(region)
@@ -243,6 +244,7 @@ class Lease {
     }
   }
 
+  /** Confirms the lease by reading the state, or by renewing the lease if that is due. */
   async #readOrRenew(): Promise<void> {
     const startedAt = this.clock.now()
     if (this.#isRenewalDue()) {

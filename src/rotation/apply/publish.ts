@@ -29,10 +29,13 @@ export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> 
     if (isRetry) await refresh()
     await settleAll(outdated.map((secret) => publishSecret(stage, secret, credentials)))
   })
-  // Or it may still arrive, after the change has ended here.
+  // Such a put may also arrive later, after the change has ended here.
   await leases.recordInFlightWrites([region.name])
 }
 
+/**
+ * Writes one secret, unless it has its password already, and waits until reading it returns that.
+ */
 async function publishSecret(
   { family, leases }: StageRun,
   publishedSecret: PublishedSecret,

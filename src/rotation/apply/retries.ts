@@ -9,10 +9,13 @@ import type { RegionName } from '../../core/ids.js'
 import { formatDuration } from '../../core/text/format.js'
 import type { FamilyContext } from '../../family/context/family.js'
 
-/** No repetition begins later than this after the first try began. */
+/** How long after the start of the first try a retry may still begin. */
 export const RETRY_LIMIT_MS = 5 * 60_000
 
-/** The limit for a fault that an undo gets around, or that seldom passes after that long. */
+/**
+ * A shorter limit, for a fault that an undo avoids, or that seldom passes once it has lasted this
+ * long.
+ */
 export const SHORT_RETRY_LIMIT_MS = 60_000
 
 const FIRST_PAUSE_MS = 1000
@@ -20,7 +23,7 @@ const LONGEST_PAUSE_MS = 15_000
 
 /**
  * Repeats failed calls while applications are stopped. At any other time, an error just pauses the
- * run. But now that would keep them stopped until a person comes.
+ * run. But a pause would keep stopped applications down until a person comes.
  *
  * If a Region is lost during its own stage, the run can therefore take `response-timeout` plus more
  * than five minutes to pause. The stage's other Regions stay stopped for that long, unless a person
@@ -31,22 +34,26 @@ export class Retries {
 
   constructor(private readonly family: FamilyContext) {}
 
-  /** From now on, repeats the work in these Regions, since stopped applications are waiting for it. */
+  /**
+   * Turns retries on for these Regions, since stopped applications are waiting for the work there.
+   */
   enable(regions: readonly RegionName[]): void {
     for (const region of regions) this.#regions.add(region)
   }
 
+  /** Turns retries off for these Regions, so that the next error there is thrown at once. */
   disable(regions: readonly RegionName[]): void {
     for (const region of regions) this.#regions.delete(region)
   }
 
+  /** Tells whether failed work in a Region is retried. */
   isEnabled(region: RegionName): boolean {
     return this.#regions.has(region)
   }
 
   /**
-   * Does some work in a Region, and repeats it while it fails for a reason that may pass. By default,
-   * only AWS's faults count as such.
+   * Does some work in a Region, and retries it while it fails for a reason that may pass, if
+   * retries are enabled there. By default, only AWS's faults count as such.
    * @param work must confirm the lease itself if it needs one, since minutes may have passed
    * @throws {LockstepError} the last error, or `INTERRUPTED`
    */

@@ -9,7 +9,11 @@ import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
 import { mayHaveSentWrite, type Run, type StageRun } from './run.js'
 
-/** Throws unless a Region whose `after-change` is about to run has all that its applications need. */
+/**
+ * Calls `RejoinHandler.beforeStart` if `after-change` is about to run in a returning Region that
+ * has HSMs.
+ * @throws {LockstepError} unless that Region has all that its applications need
+ */
 export async function prepareRejoinStart(stage: StageRun, goal: RegionGoal): Promise<void> {
   const { rejoin } = stage.kind
   const { name } = goal.region
@@ -20,7 +24,9 @@ export async function prepareRejoinStart(stage: StageRun, goal: RegionGoal): Pro
     .catch((error) => noteAndRethrow(stage, error))
 }
 
-/** Completes the return of the lost Regions, if this run is for that. */
+/**
+ * Calls `RejoinHandler.finish` if the run's kind has a handler, and adds its findings to the run's.
+ */
 export async function finishRejoin(run: Run): Promise<void> {
   const findings = await run.kind.rejoin
     ?.finish(toRejoinContext(run))
@@ -28,16 +34,18 @@ export async function finishRejoin(run: Run): Promise<void> {
   run.progress.findings.push(...(findings ?? []))
 }
 
+/** Discards the probes on which a handler's error casts doubt, and throws that error. */
 function noteAndRethrow({ progress }: Run, error: unknown): never {
-  // The clusters are listed at once, so others may have failed as well as the one that the error names.
+  // The clusters are listed at once, so others may have failed as well as the one that the error
+  // names.
   if (!hasCode(error, 'KEYS_MISSING')) progress.lastProbe.clear()
   if (error instanceof HsmFailure) progress.lastProbe.set(error.where.region, error)
   throw error
 }
 
 /**
- * Returns each Region with the passwords that work there now. Those are the new ones once its stage has
- * set them, and none while a write may have replaced the published ones.
+ * Returns each Region with the passwords that work there now. Those are the new ones once its stage
+ * has set them, and none while a write may have replaced the published ones.
  * @param startingGoal the goal whose applications are about to start
  */
 function toRejoinContext(run: Run, startingGoal?: RegionGoal): RejoinContext {

@@ -39,8 +39,9 @@ interface RunProgress {
   /** The goals whose stages have ended. */
   readonly ended: RegionGoal[]
   /**
-   * The Regions that don't need `after-change`: neither `before-change` nor a new secret has reached
-   * them, or it has run since. Their states may still say `stopped`, which is written in advance.
+   * The Regions that don't need `after-change`: neither `before-change` nor a new secret has
+   * reached them, or it has run since. Their states may still say `stopped`, which is written in
+   * advance.
    */
   readonly needNoRestart: Set<RegionName>
   /** The Regions in which `after-change` has succeeded. */
@@ -48,24 +49,31 @@ interface RunProgress {
   /** The Regions whose applications an undo has started again. */
   readonly undone: RegionName[]
   /**
-   * How the last contact with each Region's HSMs ended: with an error, or with null if they all
+   * How the last probe of each Region's HSMs ended: with an error, or with null if they all
    * accepted the applications' password.
    */
   readonly lastProbe: Map<RegionName, LockstepError | null>
-  /** The clusters on which both alternating users see keys, so that no further listing is needed. */
+  /**
+   * The clusters on which both alternating users see keys, so that no further listing is needed.
+   */
   readonly clustersWithSharedKeys: Set<ClusterId>
   /** What is still wrong with keys, although it hasn't paused the run. */
   readonly findings: Finding[]
 }
 
-/** A run at one of its stages. A Region's undo is a stage too, with a goal and writer of its own. */
+/**
+ * A run at one of its stages. A Region's undo is a stage too, with a goal and writer of its own.
+ */
 export interface StageRun extends Run {
   readonly goals: readonly RegionGoal[]
   /** The Regions that have dropped out while applications were being started, and why. */
   readonly failures: Map<RegionGoal, LockstepError>
 }
 
-/** @param acceptingRegions the Regions that have accepted their applications' password so far */
+/**
+ * Returns the progress of a run before its first stage.
+ * @param acceptingRegions the Regions that have accepted their applications' password so far
+ */
 export function initialProgress(
   { family, regions }: Plan,
   acceptingRegions: readonly RegionName[],
@@ -93,7 +101,7 @@ export function beginStage(run: Run, goals: readonly RegionGoal[], writer = run.
   return stage
 }
 
-/** Does some work, and reports it to the operator as a phase. */
+/** Runs `work`, and reports its start and its end or failure as the events of a phase. */
 export async function inPhase<T>(
   { family }: Pick<Run, 'family'>,
   scope: PhaseScope,

@@ -82,7 +82,8 @@ export async function reconnect(
 }
 
 /**
- * Asks AWS again which HSMs the stage's Regions have, and updates and returns the goals' `clusters`.
+ * Asks AWS again which HSMs the stage's Regions have, and updates and returns the goals'
+ * `clusters`.
  * @throws {LockstepError} `CLUSTER_UNUSABLE` if a change could miss an HSM, or AWS's error
  */
 export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWithState[]> {
@@ -90,7 +91,8 @@ export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWit
   await settleAll(
     goals.map(async (goal) => {
       const { region } = goal
-      // An undo doesn't need this list, so it's soon the faster way to start applications that worked.
+      // An undo doesn't need this list, so it's soon the faster way to start applications that
+      // worked.
       const limitMs = goals.every((stageGoal) => canUndo(stage, stageGoal))
         ? SHORT_RETRY_LIMIT_MS
         : RETRY_LIMIT_MS

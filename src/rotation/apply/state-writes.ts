@@ -1,5 +1,5 @@
-// How a run records its progress in the Regions' states, in the order of its phases. (The leases and
-// refused logins write there too.) Each write uses up a version of the state's secret, and AWS
+// How a run records its progress in the Regions' states, in the order of its phases. (The leases
+// and refused logins write there too.) Each write uses up a version of the state's secret, and AWS
 // allows about 100 versions a day.
 
 import { type LockstepError, settleAll } from '../../core/errors/errors.js'
@@ -134,12 +134,13 @@ export function recordRelease(
     if (begun === undefined || draft.changing === null) return
     const { stage, goal } = begun
     draft.changing.error = pause ? new UntrustedText(pause.code) : undefined
-    // A write whose answer was lost may have marked applications as stopped that nothing has touched.
+    // A write whose answer was lost may have marked applications as stopped that nothing has
+    // touched.
     if (run.progress.needNoRestart.has(region) && draft.lastPublished === goal.publishedId)
       draft.changing.stopped = false
     // Once a cluster is marked as verified, an unknown password in the secret counts as set by a
-    // person, and stops a repair (see `driftedCredentials`). So don't mark any while the applications
-    // still have a password from before lockstep.
+    // person, and stops a repair (see `driftedCredentials`). So don't mark any while the
+    // applications still have a password from before lockstep.
     if (goal.published.every((credential) => isKnownCredential(run.history, credential)))
       markVerified(draft, stage, goal)
   })
@@ -170,6 +171,7 @@ function hasVerifiedDesired({ writer, history }: StageRun, goal: RegionGoal): bo
   )
 }
 
+/** Sets `endedAt` on a state's last decision, if that is the run's decision and has ended. */
 function markEnded(draft: RegionState, { history }: Run, endedAt: string | undefined): void {
   const last = draft.decisions.at(-1)
   if (last && endedAt && hasSameDecision(draft, history)) last.endedAt = endedAt
@@ -180,7 +182,10 @@ function changingTo(goal: RegionGoal, { stopped }: Pick<Changing, 'stopped'>): C
   return { kind: goal.changingKind, generation: goal.generation.id, stopped }
 }
 
-/** A write of the state fails by itself if the lease is lost, so it's always safe to repeat. */
+/**
+ * Updates these Regions' states in parallel, with retries where they're enabled. A write of the
+ * state fails by itself if the lease is lost, so it's always safe to repeat.
+ */
 async function updateEach(
   { retries }: Run,
   goals: readonly RegionGoal[],
@@ -220,6 +225,9 @@ function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
     setUserRecord(draft, cluster.clusterId, credential.user, { generation: null })
 }
 
+/**
+ * Records in a state which clusters have accepted the goal's passwords, and clears their refusals.
+ */
 function markVerified(draft: RegionState, { writer, history }: StageRun, goal: RegionGoal): void {
   if (goal.isUnstored) return
   const generation = goal.generation.id

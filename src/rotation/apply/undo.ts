@@ -83,7 +83,8 @@ async function prepareUndo(
     family.settings.secret === undefined && stopped.some((goal) => mayHaveSentWrite(stage, goal))
   if (isAllOrNothing && goals.length < stopped.length) return { goals: [], errors }
 
-  // A Region that has to wait for a late write comes last, so that it doesn't hold up the others.
+  // A Region that has to wait for an in-flight write comes last, so that it doesn't hold up the
+  // others.
   function readyAt({ region, credentials }: RegionGoal): number {
     return earliestSafeWriteAt(stage, region.state.document, credentials)
   }
@@ -123,7 +124,11 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
   return { ...goal, generation, credentials, stops: true, needsOnlyLogin, inactiveUsersToSet: [] }
 }
 
-/** If no HSM has changed, applications can start again even though the state lacks their password. */
+/**
+ * Returns a goal that only starts a Region's applications again, which works even if the state
+ * lacks their password. It's null if an HSM may have changed, or a cluster was refusing that
+ * password.
+ */
 function restartGoalOf(stage: StageRun, goal: RegionGoal): RegionGoal | null {
   if (goal.wasRefusing || mayHaveSentWrite(stage, goal)) return null
   return { ...goal, isUnstored: true, credentials: goal.published, needsOnlyLogin: () => true }

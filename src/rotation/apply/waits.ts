@@ -5,7 +5,10 @@ import type { Region } from '../../family/regions/region.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import { earliestSafeWriteAt } from '../plan/in-flight-writes.js'
 
-/** The `what` of the wait for commands that got no answer, or that a killed run may have sent. */
+/**
+ * The name under which a run reports its wait for commands that got no answer, or that a killed run
+ * may have sent.
+ */
 export const IN_FLIGHT_WRITES = 'earlier commands that may still arrive'
 
 /** Waits until no earlier command can replace these passwords anymore. */

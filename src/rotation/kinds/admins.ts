@@ -1,5 +1,6 @@
-// `rotate admin`: sets new passwords for `admin` and `second-admin`, or finishes an interrupted run.
-// It's a change of `family.admins`, whose users are the two admins, and whose state is `admin-state`.
+// `rotate admin`: sets new passwords for `admin` and `second-admin`, or finishes an interrupted
+// run. It's a change of `family.admins`, whose users are the two admins, and whose state is
+// `admin-state`.
 
 import { type Credential, generatePassword } from '../../core/model/password.js'
 import { firstAdminCredential } from '../../family/logins/admin-state.js'
@@ -40,7 +41,10 @@ export const ADMINS_KIND: ChangeKind = {
   remedyForUnusableRegion: () => null,
 }
 
-/** Finds an admin who can log in on each cluster. So a mistyped password is never stored. */
+/**
+ * Returns an admin's credential for each cluster, and those in the admin's secrets. It logs in on
+ * each cluster that has HSMs, so that a mistyped password isn't stored.
+ */
 async function confirmCurrent(context: LeasedContext): Promise<ConfirmedCredential[]> {
   const { members } = context.family.settings
   const confirmed: ConfirmedCredential[] = []
@@ -58,8 +62,8 @@ async function confirmCurrent(context: LeasedContext): Promise<ConfirmedCredenti
 }
 
 /**
- * Returns an admin's credential that works on a cluster. A cold cluster has no HSM to try it on. Its
- * credential is returned untried, so that it's stored before `admin-password` changes.
+ * Returns an admin's credential that works on a cluster. A cold cluster has no HSM to try it on.
+ * Its credential is returned untried, so that it's stored before `admin-password` changes.
  */
 async function findCredential(
   { family, sessions, guard }: LeasedContext,
@@ -75,6 +79,10 @@ async function findCredential(
   return credential
 }
 
+/**
+ * Chooses new passwords for both admins, or those of an unfinished run. It also adds the confirmed
+ * passwords that the history lacks.
+ */
 function choose(
   context: ChangeContext,
   _: GivenPasswords,

@@ -1,7 +1,7 @@
 import type { ChangeKind } from '../model/change-kind.js'
 import { failoverStepIfLost } from '../model/remedies.js'
 
-/** What most kinds of change do. Each kind begins with this, and says only where it differs. */
+/** The default behavior of a kind of change. Each kind spreads this, and overrides what differs. */
 export const BASE_KIND: Omit<ChangeKind, 'name' | 'choose'> = {
   restartsAll: false,
   sources: () => ({ current: [], next: [] }),

@@ -1,5 +1,6 @@
-// A repair, `repair` or `rotate resume`: sets the desired password again in every Region. It decides
-// nothing, unless it adopts a current password, which means that it stores it as the desired one.
+// A repair, `repair` or `rotate resume`: sets the desired password again in every Region. It
+// decides nothing, unless it adopts a current password, which means that it stores it as the
+// desired one.
 
 import { LockstepError } from '../../core/errors/errors.js'
 import type { Credential } from '../../core/model/password.js'
@@ -39,11 +40,16 @@ import {
 import { stepForRefusedPassword, stepForUnknownPassword } from '../model/remedies.js'
 import { BASE_KIND } from './base.js'
 
+/** The flags that a repair has, besides those of every change. */
 export interface RepairOptions {
+  /** The sources of `--current-password`. */
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
 }
 
-/** A resume is a repair. But a person who has lost their terminal must learn that its change has ended. */
+/**
+ * Returns the kind of change for `rotate resume`. It's a repair whose plan says so if no change is
+ * unfinished, since a person who has lost their terminal may not know that their change has ended.
+ */
 export function resumeKind(): ChangeKind {
   return {
     ...repairKind(),
@@ -54,6 +60,7 @@ export function resumeKind(): ChangeKind {
   }
 }
 
+/** Returns the kind of change for `repair`, which sets the desired password in every Region. */
 export function repairKind({ currentPasswords = [] }: RepairOptions = {}): ChangeKind {
   return {
     ...BASE_KIND,
@@ -65,7 +72,10 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
   }
 }
 
-/** `repair --restart`: a repair that runs the hooks in every Region, also where the password works. */
+/**
+ * Returns the kind of change for `repair --restart`: a repair that runs the hooks in every Region,
+ * also where the password works.
+ */
 export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
   const repair = repairKind(options)
   return {
@@ -80,7 +90,10 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
   }
 }
 
-/** Returns the passwords to set: those that a person gave, or else the desired or the published ones. */
+/**
+ * Returns the passwords to set: those that a person gave, or else the desired or the published
+ * ones.
+ */
 function credentialsToSet(context: ChangeContext, givenPasswords: GivenPasswords): Credential[] {
   const { settings } = context.family
   const desired = credentialsOf(settings, desiredGeneration(storedHistory(context)))
@@ -115,7 +128,8 @@ function requireAfterChange({ family: { settings } }: ChangeContext): void {
 }
 
 /**
- * A repair adopts a password only if two of these three agree on it: a person, a secret and an HSM.
+ * Returns the passwords to set that the state lacks, and throws unless each may be adopted. A
+ * repair adopts a password only if two of these three agree on it: a person, a secret and an HSM.
  * That way neither a typo nor a write to the secret can choose the HSMs' password.
  */
 async function confirmCurrent(
@@ -137,8 +151,8 @@ async function confirmCurrent(
       continue
     const message = await tryCurrentPassword(context, givenPasswords, clusters, credential)
     if (message === null) continue
-    // Typing a secret's password would confirm it without a login. If the person has just typed this
-    // one, only setting it as a new password is left.
+    // Typing a secret's password would confirm it without a login. If the person has just typed
+    // this one, only setting it as a new password is left.
     const alternative = wasTyped(givenPasswords, credential)
       ? stepForRefusedPassword(context, credential.user, 'if-typed-correctly')
       : stepForUnknownPassword(context, credential.user)

@@ -27,6 +27,7 @@ import type { PlanNote } from '../model/plan-note.js'
 import { stepForRefusedPassword, stepInputsOfChange } from '../model/remedies.js'
 import { BASE_KIND } from './base.js'
 
+/** Returns the kind of change for `rotate rollback`, which sets the previous password again. */
 export function rollbackKind(): ChangeKind {
   return {
     ...BASE_KIND,
@@ -50,7 +51,10 @@ function requireReady(context: ChangeContext, givenPasswords: GivenPasswords): v
   requireNoDrift(context, givenPasswords, 'rollback', credentials)
 }
 
-/** A rotation refuses a password that is still in a secret, but a repair takes it from a person. */
+/**
+ * Returns the remedy if the state has no password to roll back to. If a secret has a password that
+ * the state lacks, the remedy is a repair, since a rotation would refuse that one as not new.
+ */
 function remedyWithoutTarget(context: ChangeContext): Step | null {
   const history = storedHistory(context)
   const published = allPublishedCredentials(context).find(
@@ -76,7 +80,10 @@ function choose(context: ChangeContext): DesiredPasswords {
   return desiredEverywhere(context, newHistory)
 }
 
-/** Says which rotation is undone, since a person may have pasted this command without knowing that. */
+/**
+ * Returns a note on which rotation is undone, or that it was undone already. A person may have
+ * pasted this command without knowing that.
+ */
 function notesOnRollback(context: ChangeContext): PlanNote[] {
   const isUnderWay = context.regions.some(({ region }) => isUnfinished(region.state.document))
   const history = storedHistory(context)

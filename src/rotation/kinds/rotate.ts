@@ -37,12 +37,15 @@ import type { PlanNote } from '../model/plan-note.js'
 import { familyNextStep, stepForUnknownPassword } from '../model/remedies.js'
 import { BASE_KIND } from './base.js'
 
+/** The flags that a rotation has, besides those of every change. */
 export interface RotationOptions {
+  /** The sources of `--current-password`. */
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
   /** The sources of `--new-password`. A user who isn't listed gets a generated password. */
   readonly newPasswords?: readonly UserPasswordFlag[] | undefined
 }
 
+/** Returns the kind of change for `rotate start`, which sets a new password in every Region. */
 export function rotationKind(options: RotationOptions = {}): ChangeKind {
   return {
     ...BASE_KIND,
@@ -55,6 +58,10 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
   }
 }
 
+/**
+ * Returns the flags' sources and, if the request allows it, a prompt for each unknown current
+ * password.
+ */
 function sourcesOf(
   context: ChangeContext,
   { currentPasswords = [], newPasswords = [] }: RotationOptions,
@@ -80,8 +87,8 @@ function usersToSet(
 }
 
 /**
- * With `alternate`, throws unless all Regions' applications have the same user. The new password is
- * for the other user, which no application may be using.
+ * Throws if the Regions' applications have different users of `alternate`. The new password is for
+ * the inactive user, which no application may be using.
  */
 function requireOnePublishedUser(context: ChangeContext): void {
   const { family, regions } = context
@@ -105,6 +112,12 @@ function requireOnePublishedUser(context: ChangeContext): void {
   )
 }
 
+/**
+ * Returns the current passwords if the state lacks any of them and the source cluster accepts
+ * those. Storing them makes a rollback possible.
+ * @throws {LockstepError} `LOGIN_REFUSED` for a password that a person gave, or `PASSWORD_UNKNOWN`
+ * if a job's first rotation would have no rollback
+ */
 async function confirmCurrent(
   context: LeasedContext,
   givenPasswords: GivenPasswords,
@@ -155,6 +168,7 @@ async function tryOnSourceCluster(
   return true
 }
 
+/** Adopts the confirmed passwords, if any, and chooses a new generation for every Region. */
 function choose(
   context: ChangeContext,
   givenPasswords: GivenPasswords,
@@ -164,8 +178,8 @@ function choose(
   const current = credentialsInUse(context, givenPasswords.current)
   let history = storedHistory(context)
 
-  // A current password that is unknown and wasn't confirmed may have replaced the stored one after a
-  // leak. Then there is no rollback, which would restore the leaked password.
+  // A current password that is unknown and wasn't confirmed may have replaced the stored one after
+  // a leak. Then there is no rollback, which would restore the leaked password.
   const isStored = current.every((credential) => isKnownCredential(history, credential))
   const adopted = confirmed.length > 0 ? newGeneration(confirmed, 'given', clock.now()) : undefined
   const previous = isStored ? generationInUse(context) : adopted
@@ -186,6 +200,7 @@ function choose(
   return desiredEverywhere(context, history, adopted)
 }
 
+/** Returns a note if lockstep lacks the current password, which a rollback would need. */
 function notesOnRollback(
   context: ChangeContext,
   placeholders: GivenPasswords,

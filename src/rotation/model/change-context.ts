@@ -1,4 +1,4 @@
-// What a kind of change goes by, and what it chooses.
+// The inputs from which a kind of change decides, and the passwords that it chooses.
 
 import type { ClusterId, RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
@@ -32,7 +32,7 @@ export interface ListedRegion {
   readonly probe?: 'accepted' | undefined
 }
 
-/** What a kind of change has to go by. */
+/** What a kind of change knows when it decides: the family, the request and the Regions. */
 export interface ChangeContext {
   readonly family: FamilyContext
   readonly request: ChangeRequest & { readonly skip: Skip }
@@ -44,7 +44,7 @@ export interface ChangeContext {
   readonly caller: string
 }
 
-/** The situation of a run that has the leases, and may log in. */
+/** The context of a run that has taken the leases, and may therefore try logins. */
 export interface LeasedContext extends ChangeContext {
   readonly sessions: SessionPool
   readonly guard: LoginGuard
@@ -57,15 +57,15 @@ export interface PasswordSources {
 }
 
 /**
- * The passwords of `--current-password` and `--new-password`. A plan is made before any prompt, so it
- * has random passwords (placeholders) in their place, which are never set or stored.
+ * The passwords of `--current-password` and `--new-password`. A plan is made before any prompt, so
+ * it has random passwords (placeholders) in their place, which are never set or stored.
  */
 export interface GivenPasswords {
   readonly current: readonly GivenCredential[]
   readonly next: readonly Credential[]
 }
 
-/** A current password that may be stored. */
+/** A current password that a kind's `confirmCurrent` has allowed the run to store. */
 export interface ConfirmedCredential extends Credential {
   /** Set if the state should record that this whole cluster has the password. */
   readonly clusterId?: ClusterId
@@ -86,7 +86,9 @@ export function storedHistory({ regions }: ChangeContext): History {
   return historyOf(regions.map(({ region }) => region))
 }
 
-/** Adds a decision of this run's caller to a history. See `withDecision`. */
+/**
+ * Returns the history with one more decision, made now by this run's caller. See `withDecision`.
+ */
 export function withCallerDecision(
   { family, request, caller }: ChangeContext,
   history: History,
@@ -103,7 +105,7 @@ export function withCallerDecision(
   )
 }
 
-/** Returns the choice that gives every Region the generation of a history's last decision. */
+/** Returns desired passwords that give every Region the generation of a history's last decision. */
 export function desiredEverywhere(
   { regions }: ChangeContext,
   history: History,
@@ -114,7 +116,10 @@ export function desiredEverywhere(
   return { history, byRegion, adopted }
 }
 
-/** Returns the choice of a change that has no password to set, and that `requireReady` refuses. */
+/**
+ * Returns desired passwords for no Region. A kind's `choose` returns this if it has no password to
+ * set, and leaves it to `requireReady` to refuse the change.
+ */
 export function nothingToSet(context: ChangeContext): DesiredPasswords {
   return { history: storedHistory(context), byRegion: new Map(), adopted: undefined }
 }
@@ -136,9 +141,10 @@ export function conditionInChange(
 }
 
 /**
- * Tells whether applications that have the `current` passwords must stop before `next` is set. With
- * `alternate`, we have to trust the secret or `--current-password` about which user they have. If
- * they really use the other one, they must stop although this returns false.
+ * Tells whether applications that have the `current` passwords are down already, or can't log in
+ * once `next` is set. With `alternate`, we have to trust the secret or `--current-password` about
+ * which user they have. If they really use the other one, they lose service although this returns
+ * false.
  */
 export function losesService(
   scope: ChangeScope,

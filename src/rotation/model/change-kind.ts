@@ -1,5 +1,5 @@
 // What a kind of change, such as a rotation or a failover, has to decide. Each kind is one file in
-// kinds/. The plan and `converge` ask the kind, and never which kind it is.
+// kinds/ or dr/. The plan and `converge` ask the kind and its rules, and never which kind it is.
 
 import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
@@ -29,12 +29,16 @@ export interface ChangeKind {
   readonly restartsAll: boolean
 
   /**
-   * Returns where to read the passwords that a person gives. They're read once the plan is confirmed.
+   * Returns where to read the passwords that a person gives. They're read once the plan is
+   * confirmed.
    * @throws {LockstepError} `USAGE`
    */
   sources(context: ChangeContext): PasswordSources
 
-  /** Throws if the change must not be made. The plan asks, and so does the run, with the leases. */
+  /**
+   * Throws if the change must not be made. The plan calls it, and the run calls it again once it
+   * has the leases.
+   */
   requireReady(context: ChangeContext, givenPasswords: GivenPasswords): void
 
   /**
@@ -48,7 +52,8 @@ export interface ChangeKind {
 
   /**
    * Chooses the passwords to set, without any I/O. The plan calls it with placeholders and nothing
-   * `confirmed`, and the run with the real passwords. It must not throw: that is for `requireReady`.
+   * `confirmed`, and the run with the real passwords. It must not throw: that is for
+   * `requireReady`.
    */
   choose(
     context: ChangeContext,
@@ -57,8 +62,8 @@ export interface ChangeKind {
   ): DesiredPasswords
 
   /**
-   * Tells whether a Region gets no write and no hook, although `choose` has a generation for it. The
-   * plan asks, and the run asks again once it has tried the applications' passwords.
+   * Tells whether a Region gets no write and no hook, although `choose` has a generation for it.
+   * The plan asks, and the run asks again once it has tried the applications' passwords.
    */
   needsNoChange(
     context: ChangeContext,
@@ -72,35 +77,50 @@ export interface ChangeKind {
   /** Returns the remedy for a Region that doesn't answer, or whose cluster can't be changed. */
   remedyForUnusableRegion(context: ChangeContext, unusable: UnusableRegion): Step | null
 
-  /** Set if a paused run must be repeated, since `rotate resume` wouldn't finish it. */
+  /** The change to run again after a pause, or null if `rotate resume` can finish it. */
   readonly toRepeat: RepeatedChange | null
 
-  /** Set if the change brings lost Regions back. */
+  /** The handler that brings lost Regions back. Null except in a failback. */
   readonly rejoin: RejoinHandler | null
 }
 
-/** What returning Regions need besides their passwords. If a method throws, the run pauses. */
+/**
+ * Gives Regions that return from an outage what they need besides their passwords, such as keys. If
+ * a method throws, the run pauses.
+ */
 export interface RejoinHandler {
+  /** The lost Regions that this change brings back. */
   readonly returning: readonly RegionName[]
   /** Whether it copies missing keys, if the utility can. */
   readonly copiesKeys: boolean
-  /** Called just before `after-change` starts a returning Region's applications, also in an undo. */
+  /**
+   * Prepares a returning Region just before `after-change` starts its applications, also in an
+   * undo.
+   */
   beforeStart(run: RejoinContext, region: RegionName): Promise<void>
-  /** Called after the last stage, while the run still has its leases. Returns what is still wrong. */
+  /**
+   * Completes the Regions' return, and returns what is still wrong. It's called after the last
+   * stage, while the run still has its leases.
+   */
   finish(run: RejoinContext): Promise<Finding[]>
 }
 
-/** What a run lends to its `RejoinHandler`. */
+/** The parts of a run that its `RejoinHandler` may use. */
 export interface RejoinContext extends Omit<LeasedContext, 'regions' | 'inFlight'> {
   readonly regions: readonly RegionSnapshot[]
-  /** @throws {LockstepError} unless the run still has all its leases */
+  /**
+   * Confirms that the run still has all its leases.
+   * @throws {LockstepError} if it has lost one, or can't confirm it
+   */
   confirmLeases(): Promise<void>
 }
 
 /** A Region as a run knows it just now. */
 export interface RegionSnapshot extends Pick<ListedRegion, 'region' | 'clusters'> {
-  /** The applications' passwords. Empty while a change has left it open which ones the HSMs have. */
+  /**
+   * The applications' passwords. Empty while a change has left it open which ones the HSMs have.
+   */
   readonly credentials: readonly Credential[]
-  /** Whether every HSM has accepted them at the last contact. */
+  /** Whether every HSM accepted them when the run last tried. */
   readonly isAccepted: boolean
 }

@@ -13,7 +13,10 @@ import type { PasswordName } from '../../family/state/decisions.js'
 import type { ChangingKind } from '../../family/state/document.js'
 import type { PlanNote, PlannedWait } from './plan-note.js'
 
-/** The kinds of change. Each has its file in kinds/. */
+/**
+ * The names of the kinds of change. Each kind has its file in kinds/, except that the failover's
+ * and the failback's are in dr/.
+ */
 export type ChangeKindName = 'rotate' | 'repair' | 'rollback' | 'failover' | 'failback' | 'admins'
 
 /** The options that every kind of change has. */
@@ -36,8 +39,9 @@ export interface ChangeRequest {
    * password, a rotation can't be rolled back.
    */
   readonly asksForCurrent?: boolean | undefined
-  /** The run pauses before this Region's stage. */
+  /** The Region before whose stage the run pauses. */
   readonly pauseBefore?: RegionName | undefined
+  /** The text of `--reason`, which is stored with the decision. */
   readonly reason?: string | undefined
   /**
    * Which try of a scheduled rotation this is, counted from 1. The count starts again once a change
@@ -45,13 +49,13 @@ export interface ChangeRequest {
    */
   readonly attempt?: number | undefined
   /**
-   * With `--all`, returns why no further stage may begin, as an error's message. It's null as long
-   * as the other families are fine.
+   * Returns why another family of an `--all` run keeps this one from beginning a stage, as an
+   * error's message. It's null as long as the other families are fine.
    */
   otherFamilyBlocker?(): string | null
   /**
-   * Shows plans, and asks one question about those that have no blocker. In a dry run, the answer is
-   * ignored.
+   * Shows plans, and asks one question about those that have no blocker. In a dry run, the answer
+   * is ignored.
    */
   confirm(plans: readonly PlanSummary[]): Promise<boolean>
 }
@@ -73,9 +77,9 @@ export interface PlanSummary {
   /** The users to be set, such as `CU:app_crypto`. */
   readonly users: readonly string[]
   /**
-   * Which password will be set: a `generated` one, a `new` one that a person gives, the `current` one
-   * that the state doesn't have yet, the one that each Region's applications already get (`published`), or
-   * a stored one with its date, and what screens call it.
+   * Which password will be set: a `generated` one, a `new` one that a person gives, the `current`
+   * one that the state doesn't have yet, the one that each Region's applications already get
+   * (`published`), or a stored one with its date, and what screens call it.
    */
   readonly password:
     | 'generated'
@@ -87,7 +91,9 @@ export interface PlanSummary {
   readonly finishes: ChangingKind | null
   /** Whether it would set a password that isn't new, and so could bring an outdated one back. */
   readonly setsKnownPassword: boolean
-  /** Whether a password may be set. Even without `stages`, a login that fails can make it necessary. */
+  /**
+   * Whether a password may be set. Even without `stages`, a login that fails can make it necessary.
+   */
   readonly maySet: boolean
   readonly regions: readonly RegionSummary[]
   /**
@@ -96,8 +102,9 @@ export interface PlanSummary {
    */
   readonly stages: readonly (readonly StageRegion[])[]
   /**
-   * Set if the plan `stops` Regions that work while others may be `down`, because they're skipped,
-   * or stopped until the same stage ends. Only a person may carry out such a plan.
+   * The working Regions that the plan `stops` while others may be `down`, because those are
+   * skipped, or stopped until the same stage ends. Null if there are none. Only a person may apply
+   * a plan that has this risk.
    */
   readonly risk: {
     readonly stops: readonly RegionName[]
@@ -150,7 +157,9 @@ export interface StageRegion {
    * password turns out to be refused.
    */
   readonly stops: boolean
-  /** Whether a failed hook has left the Region stopped, and its applications' password stays valid. */
+  /**
+   * Whether a failed hook has left the Region stopped, and its applications' password stays valid.
+   */
   readonly awaitsHook: boolean
   /** Whether some HSMs refuse. Applications are then stopped if their logins block the repair. */
   readonly isDegraded: boolean
@@ -159,9 +168,10 @@ export interface StageRegion {
 }
 
 /**
- * How a change of passwords has ended. An error before anything has changed is thrown instead. It's
- * `partial` if it has skipped a Region or an HSM, has left a Region pending or changing, or has
- * findings: one for each cluster on which an alternating user may lack keys.
+ * The result of a change of passwords. An error before anything has changed is thrown instead. The
+ * outcome is `partial` if the change has skipped a Region or an HSM, has left a Region pending,
+ * changing or behind, or has findings, such as a cluster on which an alternating user may lack
+ * keys.
  */
 export interface ChangeResult extends CommandResult {
   /** The plan that was carried out, or that of a dry run. Missing if nothing was to be changed. */
@@ -180,8 +190,8 @@ export interface ChangeResult extends CommandResult {
   readonly undone: readonly RegionName[]
   readonly status: Status
   /**
-   * Returns the advice that `next` puts into words, for a caller that knows more, such as a failback.
-   * Only a change that has run has it. It's a method so that `--json` leaves it out.
+   * Returns the advice that `next` puts into words, for a caller that knows more, such as a
+   * failback. Only a change that has run has it. It's a method so that `--json` leaves it out.
    */
   advice?(): Advice | null
 }

@@ -50,8 +50,8 @@ export function allPublishedCredentials({ family, regions }: ChangeContext): Cre
 }
 
 /**
- * Returns the passwords that applications use: those that a person has given, or else those that are
- * published, or else those of `generationInUse`.
+ * Returns the passwords that applications use: those that a person has given, or else those that
+ * are published, or else those of `generationInUse`.
  */
 export function credentialsInUse(
   context: ChangeContext,
@@ -109,8 +109,9 @@ export function currentSources(
 
 /**
  * Throws if a change would overwrite a password that lockstep didn't put in a secret. A person may
- * have set that password after a leak, and the leaked one would come back. So a person must say which
- * is right, with `--current-password`. No login is tried, since the user may be locked on the HSMs.
+ * have set that password after a leak, and the leaked one would come back. So a person must say
+ * which is right, with `--current-password`. No login is tried, since the user may be locked on the
+ * HSMs.
  * @param change what the error calls the change
  * @param toSet the passwords that would be set
  * @throws {LockstepError} `PASSWORD_UNKNOWN`
@@ -191,7 +192,8 @@ export function currentRefusedError(
     : rerunStep(family.io, 'Try the same password once more', { retry: true })
   const ErrorClass = isTyped ? MistypedPasswordError : LockstepError
   const warning = 'Check the password, since about five failed logins lock a user.'
-  // A person has had a second try by then, so a command that needs no further one is better.
+  // A person who sees this error has been prompted twice, so prefer the alternative's command to
+  // yet another try.
   return new ErrorClass('LOGIN_REFUSED', message, warning)
     .withRemedy(alternative)
     .withRemedy(alternative?.command ? null : retryStep)

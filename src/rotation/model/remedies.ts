@@ -27,8 +27,9 @@ export interface UnusableRegion {
 }
 
 /**
- * Returns the usual way past an unusable Region. It's never `--skip`: that Region may be down, and the
- * change would then stop the Regions that are left.
+ * Returns the family's next step as if an unusable Region were unreachable, which is usually a
+ * failover. It's null unless that Region may be lost and another one is usable. It never suggests
+ * `--skip`: that Region may be down, and the change would then stop the Regions that are left.
  */
 export function failoverStepIfLost(context: ChangeContext, unusable: UnusableRegion): Step | null {
   const { name, mayBeLost, hasOthers } = unusable
@@ -36,12 +37,14 @@ export function failoverStepIfLost(context: ChangeContext, unusable: UnusableReg
   return hasOthers && mayBeLost ? familyNextStep(context, { seen }) : null
 }
 
-/** Returns the family's next step, for an error that it covers. */
+/**
+ * Returns the family's `nextStep`, as the remedy for an error that keeps a change from starting.
+ */
 export function familyNextStep(context: ChangeContext, facts?: RunFacts): Step | null {
   return nextStep(context.family, regionsByName(context), context.request.skip, facts)
 }
 
-/** Returns the step for a person's password that no HSM accepts. */
+/** Returns the step to take when no HSM accepts a password that a person gave. */
 export function stepForRefusedPassword(
   context: ChangeContext,
   user: HsmUserRef,
@@ -54,7 +57,10 @@ export function stepForRefusedPassword(
   return toStep(advice, context.family)
 }
 
-/** Returns the step for a user whose password lockstep doesn't know, and a person may or may not. */
+/**
+ * Returns the step for a user whose password lockstep doesn't know: type it, or else rotate, if
+ * that is possible.
+ */
 export function stepForUnknownPassword(context: ChangeContext, user: HsmUserRef): Step {
   const inputs = stepInputsOfChange(context)
   const typeCurrent = adviseTypingCurrent(inputs, user, 'if-password-known')
@@ -62,7 +68,7 @@ export function stepForUnknownPassword(context: ChangeContext, user: HsmUserRef)
   return toStep({ ...typeCurrent, alternative }, context.family)
 }
 
-/** Returns what the steps in `advice/` need to know about a change's family. */
+/** Returns what the functions in family/next-step/ need to know about a change's family. */
 export function stepInputsOfChange(context: ChangeContext): StepInputs {
   return stepInputs(context.family, regionsByName(context), context.request.skip)
 }

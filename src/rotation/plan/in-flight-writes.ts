@@ -1,6 +1,6 @@
-// A run that was killed or cut off may have sent a command that is still on its way. Such a late
-// command can reach an HSM or a secret and undo a later run's work. The state's `inFlight` says
-// until when that is possible, and which generation the command would set.
+// A run that was killed or cut off may have sent a command that is still on its way. Such an
+// in-flight write can reach an HSM or a secret and undo a later run's work. The state's `inFlight`
+// says until when that is possible, and which generation the command would set.
 import { isoTime } from '../../core/io/clock.js'
 import type { Credential } from '../../core/model/password.js'
 import type { FamilyContext } from '../../family/context/family.js'
@@ -11,8 +11,8 @@ import type { ChangeKind } from '../model/change-kind.js'
 import { rulesOf } from '../model/change-rules.js'
 
 /**
- * Added to the response timeout. It covers the age of a lease's confirmation (5 s), a stale read
- * (5 s), and the difference between hosts' clocks (10 s).
+ * How long after its response timeout a write still counts as in flight. This covers the age of a
+ * lease's confirmation (5 s), a stale read (5 s), and the difference between hosts' clocks (10 s).
  */
 const MARGIN_MS = 20_000
 
@@ -38,8 +38,8 @@ export function withInFlightWrite(
 
 /**
  * Returns what a state's `inFlight` becomes when this run takes the lease. If another run still has
- * the lease, that run may just have sent a command, which counts as a late one. That also holds
- * for a run that is known to be killed, since nothing says when it was.
+ * the lease, that run may just have sent a write. That also holds for a run that is known to be
+ * killed, since nothing says when it was killed.
  */
 export function inFlightAfterAcquire(
   state: RegionState,
@@ -52,8 +52,8 @@ export function inFlightAfterAcquire(
 
 /**
  * Returns the time from which these passwords can safely be set in a Region, in milliseconds since
- * 1970. It's 0 if no in-flight write can do harm: there is none, it would set the same passwords, or
- * this run sets nothing there.
+ * 1970. It's 0 if no in-flight write can do harm: there is none, it would set the same passwords,
+ * or this run sets nothing there.
  */
 export function earliestSafeWriteAt(
   { family, kind }: { readonly family: FamilyContext; readonly kind: ChangeKind },

@@ -15,13 +15,15 @@ import { rulesOf } from '../model/change-rules.js'
 export interface InactiveUser {
   readonly cluster: ActiveClusterWithState
   readonly credential: Credential
-  /** Whether another cluster has stopped accepting it. It isn't set then, since it may have leaked. */
+  /**
+   * Whether another cluster has stopped accepting it. It isn't set then, since it may have leaked.
+   */
   readonly isSuspect: boolean
 }
 
 /**
- * Returns the inactive user's newest password for each cluster that has started from a backup, and so
- * has a retired one. Other clusters are left out, since a person may have replaced that password
+ * Returns the inactive user's newest password for each cluster that has started from a backup, and
+ * so has a retired one. Other clusters are left out, since a person may have replaced that password
  * there after a leak.
  * @param active what the change gives to the applications
  */
@@ -53,7 +55,10 @@ export function inactiveUsersToSet(
     }))
 }
 
-/** Tells whether the state has verified none of a cluster's HSMs, and can't vouch for this user there. */
+/**
+ * Tells whether a cluster has probably started from a backup: the state has verified none of its
+ * present HSMs, and the cluster is listed as cold, or this user's password there is unknown.
+ */
 function isFromBackup(
   { state, clusterId, role, targets }: ActiveClusterWithState,
   user: HsmUserRef,

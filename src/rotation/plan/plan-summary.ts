@@ -103,9 +103,13 @@ function leaseHolders({ family, regions }: Plan, leaseOf: typeof liveLease): str
   return [...new Set(leases.map(({ holder }) => String(holder)))]
 }
 
+/**
+ * Returns which working Regions the plan stops while others may be down, or null if there are none.
+ */
 function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'] {
   const { regions: skipped } = plan.request.skip
-  // Stopped Regions come first, so only those of a family without stages share one with others.
+  // Stopped Regions get the first stage to themselves. Only in a family without stages do they
+  // share it with working Regions.
   const [first = []] = stages
   const stopped =
     workingRegionsToStop(plan, first).length > 0 ? regionNames(first.filter(isStopped)) : []
@@ -184,7 +188,10 @@ function summarizeStageRegion(plan: Plan, regionPlan: RegionPlan, isFirst: boole
   }
 }
 
-/** @param changedRegions the Regions of all stages */
+/**
+ * Returns all of a plan's notes, in the order in which they're shown.
+ * @param changedRegions the Regions of all stages
+ */
 function collectNotes(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNote[] {
   return [
     ...plan.kind.notes(plan, plan.placeholders, plan.sources),
@@ -194,6 +201,7 @@ function collectNotes(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNo
   ]
 }
 
+/** Returns the wait for an earlier run's in-flight writes, or null if the run can begin at once. */
 function plannedWait(plan: Plan): PlannedWait | null {
   const { family, regions } = plan
   const now = family.clock.now()
@@ -219,6 +227,7 @@ function plannedWait(plan: Plan): PlannedWait | null {
   }
 }
 
+/** Returns a note for each user of `alternate` that applications would switch to. */
 function notesOnKeys(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNote[] {
   const { settings } = plan.family
   if (!settings.alternate) return []

@@ -85,6 +85,7 @@ interface DraftPlan extends PlanInput, ChangeContext {
 export interface Plan extends DraftPlan {
   /** The Regions that have no blocker. */
   readonly regions: readonly RegionPlan[]
+  /** The first blocker of each of the other Regions. */
   readonly blockers: ReadonlyMap<RegionName, LockstepError>
   /** The error that prevents the change, if any: a Region's, or else the whole family's. */
   readonly blocker: LockstepError | null
@@ -92,6 +93,7 @@ export interface Plan extends DraftPlan {
 
 /** What a command would do in one Region. */
 export interface RegionPlan extends ListedRegion {
+  /** The ARN with which lockstep has signed in to this Region. */
   readonly callerArn: string
   readonly listings: readonly TargetPlan[]
   /** The passwords to be set here, which may be placeholders. Empty if none were chosen. */
@@ -172,7 +174,7 @@ export function stopsApplications(input: PlanInput, regionPlan: RegionPlan): boo
   return downtime === 'stop'
 }
 
-/** Returns those of these Regions whose applications work now, and would be stopped. */
+/** Returns the Regions among these whose applications work now, and would be stopped. */
 export function workingRegionsToStop(
   input: PlanInput,
   regions: readonly RegionPlan[],
@@ -193,6 +195,7 @@ export function outdatedSecrets({
   return region.secrets.filter((secret) => expected.length > 0 && !secret.hasOneOf(expected))
 }
 
+/** Lets the kind choose its passwords, with placeholders for those that a person will give. */
 function draftPlan(input: PlanInput): DraftPlan {
   const { family, kind, allRegions, sessions } = input
   const readable = readableRegions(allRegions)
@@ -295,7 +298,8 @@ function requireNotInUse(draft: DraftPlan, { state }: Region): void {
 
 /**
  * Lists the users on each of a cluster's targets, and checks that the admin can change them.
- * @param expectsNoChange whether the admin probably won't log in, so that an earlier refusal is no blocker
+ * @param expectsNoChange whether the admin probably won't log in, so that an earlier refusal is no
+ * blocker
  */
 async function planCluster(
   { family, request, sessions }: PlanInput,
@@ -336,7 +340,10 @@ async function requireFamilyReady(plan: Plan): Promise<void> {
   if (affectsApplications(kind)) requireUsersExist(plan)
 }
 
-/** Throws if `after-change` can't work. Otherwise that would show only once applications are stopped. */
+/**
+ * Throws if `after-change` can't work. Otherwise that would show only once applications are
+ * stopped.
+ */
 function requireNoPromptInHook(settings: FamilySettings): void {
   if (!settings.hooks['after-change']?.includes('password get') || !asksForPassphrase(settings))
     return
@@ -348,7 +355,7 @@ function requireNoPromptInHook(settings: FamilySettings): void {
 }
 
 /**
- * A user that lockstep has no password for must exist on the HSMs already. Other missing users are
+ * Throws if the HSMs lack a user in use for whom lockstep has no password. Other missing users are
  * created: those with a stored password, and the inactive user of `alternate`.
  */
 function requireUsersExist(plan: Plan): void {
@@ -404,7 +411,10 @@ function remedyForUnreachableHsms(
   return rerunStep(family.io, purpose, { skip: hsmIds }) ?? wait
 }
 
-/** Returns who makes a decision. Without a role, the plan has asked AWS already. */
+/**
+ * Returns who makes the change, as the history records it. This asks AWS only if the Region has a
+ * role, since `callerArn` is the answer otherwise.
+ */
 async function fetchCallerIdentity(
   { family }: PlanInput,
   { region, callerArn }: RegionPlan,

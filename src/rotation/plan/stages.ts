@@ -19,7 +19,8 @@ import { rulesOf } from '../model/change-rules.js'
  * refuse their password. That way no working Region is stopped while a broken one waits.
  *
  * A returning Region needs the keys of all others before it starts, and those can't be listed where
- * no login works. So the Regions that are down come first then, and the returning ones of them last.
+ * no login works. So a failback begins with the other Regions that are down, continues with the
+ * returning ones that are down, and ends with the rest.
  */
 export function stagesOf<T extends ListedRegion>(
   scope: ChangeScope,
@@ -66,7 +67,10 @@ export function lacksWorkingLogin(scope: ChangeScope, listedRegion: ListedRegion
   return isUnknown || CONDITIONS[conditionInChange(scope, listedRegion)].isDown
 }
 
-/** @throws {LockstepError} `USAGE` if `--pause-before` names no Region after the first stage */
+/**
+ * Checks that `--pause-before`, if it's given, names a Region after the first stage.
+ * @throws {LockstepError} `USAGE`
+ */
 export function requirePausable(
   settings: FamilySettings,
   { pauseBefore }: ChangeRequest,
@@ -86,6 +90,7 @@ export function requirePausable(
   )
 }
 
+/** Returns the Regions' names for a list of their plans or goals, in the same order. */
 export function regionNames(stage: readonly Pick<ListedRegion, 'region'>[]): RegionName[] {
   return stage.map(({ region }) => region.name)
 }
@@ -121,7 +126,9 @@ function usualStages<T extends ListedRegion>(
   ]
 }
 
-/** Returns how many milliseconds a change waits after a stage, given the history that it has chosen. */
+/**
+ * Returns how many milliseconds a change waits after a stage, given the history that it has chosen.
+ */
 export function bakeTimeOf(settings: FamilySettings, kind: ChangeKind, history: History): number {
   const bakes = rulesOf(kind).rollout === 'staged-with-bake' && rulesOfLastDecision(history).bakes
   return bakes ? settings.bakeTimeMs : 0
