@@ -51,9 +51,11 @@ describe('for CloudHSM CLI', () => {
     client_key_hsm_tls_path: '/srv/tls.key',
     options: { retries: 7 },
   }
-  const UNRELATED = element('cluster-ddddddddddd', ['10.4.0.2'], { hsm_ca_file: '/srv/other.crt' })
+  const UNRELATED = clusterEntry('cluster-ddddddddddd', ['10.4.0.2'], {
+    hsm_ca_file: '/srv/other.crt',
+  })
 
-  function element(id: string | undefined, hostnames: string[], settings: object = SETTINGS) {
+  function clusterEntry(id: string | undefined, hostnames: string[], settings: object = SETTINGS) {
     const servers = hostnames.map((hostname) => ({ hostname, port: 2223, enable: true }))
     return { type: 'hsm1', cluster: { cluster_id: id, ...settings, servers } }
   }
@@ -62,7 +64,7 @@ describe('for CloudHSM CLI', () => {
     const { config } = await generate([b], EMPTY, { isUpdate: false })
     expect(config.document).toEqual({
       clusters: [
-        element(b.clusterId, [B2, B3], { hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt' }),
+        clusterEntry(b.clusterId, [B2, B3], { hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt' }),
       ],
       logging: {
         log_type: 'file',
@@ -75,12 +77,15 @@ describe('for CloudHSM CLI', () => {
 
   test("a new config has the host's settings and log, but no unrelated cluster, and a clone has its own type", async () => {
     const logging = { log_type: 'term' }
-    const host = { clusters: [UNRELATED, { ...element(undefined, [A3]), type: 'hsm2m' }], logging }
+    const host = {
+      clusters: [UNRELATED, { ...clusterEntry(undefined, [A3]), type: 'hsm2m' }],
+      logging,
+    }
     const { config, warnings } = await generate([a, b], host, { isUpdate: false })
     expect(config.document).toEqual({
       clusters: [
-        { ...element(a.clusterId, [A2, A3, A4]), type: 'hsm2m' },
-        element(b.clusterId, [B2, B3]),
+        { ...clusterEntry(a.clusterId, [A2, A3, A4]), type: 'hsm2m' },
+        clusterEntry(b.clusterId, [B2, B3]),
       ],
       logging,
     })
@@ -88,21 +93,25 @@ describe('for CloudHSM CLI', () => {
   })
 
   test('an update drops an omitted member and a replaced HSM, and keeps an unrelated cluster', async () => {
-    const clusters = [UNRELATED, element(a.clusterId, [A2]), element(undefined, ['10.2.0.99', B3])]
+    const clusters = [
+      UNRELATED,
+      clusterEntry(a.clusterId, [A2]),
+      clusterEntry(undefined, ['10.2.0.99', B3]),
+    ]
     const { config } = await generate([b], { clusters }, { omitted: [a.clusterId] })
-    expect(config.document).toEqual({ clusters: [UNRELATED, element(b.clusterId, [B3, B2])] })
+    expect(config.document).toEqual({ clusters: [UNRELATED, clusterEntry(b.clusterId, [B3, B2])] })
   })
 
   test("an update replaces the placeholder of AWS's package, and keeps its settings (pix-proxy-samples)", async () => {
     const { config } = await generate([b], {
-      clusters: [element(undefined, ['%%HSM_IP_ADDRESS%%'])],
+      clusters: [clusterEntry(undefined, ['%%HSM_IP_ADDRESS%%'])],
     })
-    expect(config.document).toEqual({ clusters: [element(b.clusterId, [B2, B3])] })
+    expect(config.document).toEqual({ clusters: [clusterEntry(b.clusterId, [B2, B3])] })
   })
 
   test('an update keeps the spelling of an IPv6 address', async () => {
     const hsms = [hsmOf('b', 2, { eniIp: null, eniIpV6: '2001:db8::2' as EniIp })]
-    const document = { clusters: [element(b.clusterId, ['2001:DB8:0::2'])] }
+    const document = { clusters: [clusterEntry(b.clusterId, ['2001:DB8:0::2'])] }
     expect((await generate([{ ...b, hsms }], document)).config.document).toEqual(document)
   })
 
@@ -113,7 +122,7 @@ describe('for CloudHSM CLI', () => {
       io: new RecordingIo(),
       listedClusters: () => listed,
     } as const
-    const host = parse({ clusters: [element(a.clusterId, [A2, A3, A4])] })
+    const host = parse({ clusters: [clusterEntry(a.clusterId, [A2, A3, A4])] })
     const routes = listed.map((cluster) =>
       routeTargets(activeTargets('cloudhsm-cli', cluster), host, options),
     )
@@ -151,13 +160,13 @@ describe('for CMU', () => {
     ['a deleted HSM', [A2, A3, A4, GONE, B2, B3], [A2, A3, A4, B2, B3], 2],
     ['an HSM twice', [A2, A2, B2], [A2, A3, B2, A4, B3], 1],
     ['a placeholder', ['%%HSM_IP_ADDRESS%%'], [A2, A3, A4, B2, B3], 0],
-  ])('with %s, server IDs stay if they can, and each other one gets a warning', async (_, before, after, moved) => {
+  ])('with %s, server IDs stay if they can, and each other one gets a warning', async (_, before, after, warningCount) => {
     for (const isUpdate of [true, false]) {
       const base = { servers: before.map((hostname) => ({ hostname })) }
       const { config, servers, warnings } = await generate([a, b], base, { isUpdate })
       expect(config.document).toMatchObject({ servers: after.map((hostname) => ({ hostname })) })
       expect(servers).toMatchObject(after.map((eniIp, serverId) => ({ eniIp, serverId })))
-      expect(warnings).toHaveLength(moved)
+      expect(warnings).toHaveLength(warningCount)
     }
   })
 
@@ -178,8 +187,11 @@ describe('for CMU', () => {
   })
 
   test('a server of another CA stays in an update, and is left out of a new config', async () => {
-    const stranger = { hostname: '192.0.2.1', e2e_encryption: { owner_cert_path: '/other.crt' } }
-    const base = { servers: [stranger, { hostname: B2 }] }
+    const unrelatedServer = {
+      hostname: '192.0.2.1',
+      e2e_encryption: { owner_cert_path: '/other.crt' },
+    }
+    const base = { servers: [unrelatedServer, { hostname: B2 }] }
     const [updated, created] = [
       await generate([b], base),
       await generate([b], base, { isUpdate: false }),
@@ -193,6 +205,7 @@ function parse(document: object) {
   return parseHostConfig('host.cfg', JSON.stringify(document))
 }
 
+/** Generates a config from a base document, whose form chooses the utility. */
 function generate(
   clones: Cluster[],
   document: object,

@@ -11,7 +11,7 @@ import { openFamily } from '../../src/family/context/family.js'
 import { parseSettings } from '../../src/family/settings/settings-file.js'
 import { expectScreen, textOf } from '../assertions/screens.js'
 import { useAwsEnvironment } from '../aws/stand-ins.js'
-import { fixture, serve } from '../discovery/fixture-regions.js'
+import { readFixture, serveFixture } from '../discovery/fixture-regions.js'
 import { RecordingIo } from '../harness/io.js'
 import { skipping } from '../harness/skip.js'
 
@@ -27,7 +27,7 @@ beforeEach(() => {
 afterEach(() => nock.cleanAll())
 afterAll(() => nock.restore())
 
-function named(...refs: string[]): ClusterSelector {
+function selectorFor(...refs: string[]): ClusterSelector {
   return { aws, io, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
 }
 
@@ -39,7 +39,7 @@ describe('config generate', () => {
   }
 
   test("a new file has the family's HSMs, and is then up to date", async () => {
-    serve()
+    serveFixture()
     const out = home.path('merged.cfg')
     const result = await writeConfig(family(), { out })
     expectScreen('config-generate.txt', renderConfig(result, 'my merged.cfg'))
@@ -48,7 +48,7 @@ describe('config generate', () => {
   })
 
   test("the command that tries the host's own file has no --config", async () => {
-    serve()
+    serveFixture()
     const out = home.path('host.cfg')
     const result = await writeConfig(family(), { out })
     expect(textOf(renderConfig(result, out, { clientConfig: out }))).toContain(
@@ -57,18 +57,20 @@ describe('config generate', () => {
   })
 
   test('a cluster with one HSM gets a warning', async () => {
-    const [clone] = fixture()['eu-west-1']?.Clusters ?? []
-    serve(undefined, { 'eu-west-1': { Clusters: [{ ...clone, Hsms: clone?.Hsms?.slice(0, 1) }] } })
+    const [clone] = readFixture()['eu-west-1']?.Clusters ?? []
+    serveFixture(undefined, {
+      'eu-west-1': { Clusters: [{ ...clone, Hsms: clone?.Hsms?.slice(0, 1) }] },
+    })
     const { warnings } = await writeConfig(family(), {})
     expect(warnings.map(String)).toContainEqual(expect.stringContaining(`${B} has one HSM`))
   })
 
   test("--check shows the difference and CMU's new server IDs, and writes nothing", async () => {
-    serve(undefined, JSON.parse(JSON.stringify(fixture()).replaceAll('hsm2m', 'hsm1')))
+    serveFixture(undefined, JSON.parse(JSON.stringify(readFixture()).replaceAll('hsm2m', 'hsm1')))
     const out = home.path('merged.cfg')
-    await writeConfig(named(), { out, skip: skipping('hsm-aaaaaaaaaa3') })
+    await writeConfig(selectorFor(), { out, skip: skipping('hsm-aaaaaaaaaa3') })
     const text = await readFile(out, 'utf8')
-    const result = await writeConfig(named(), {
+    const result = await writeConfig(selectorFor(), {
       out,
       skip: skipping('hsm-aaaaaaaaaa4', 'hsm-bbbbbbbbbb2'),
       check: true,
@@ -81,11 +83,11 @@ describe('config generate', () => {
   })
 
   test("a clone gets the CA file of --base while the source's Region is skipped", async () => {
-    const called = serve()
+    const calledRegions = serveFixture()
     const base = home.path('base.cfg')
     const { config } = await writeConfig(family(), { skip: skipping('eu-west-1') })
     await writeFile(base, JSON.stringify(config.document).replace('customerCA', 'ourCA'))
-    called.clear()
+    calledRegions.clear()
     const result = await writeConfig(family(), { base, skip: skipping('us-east-1') })
     expect(result.config.document).toMatchObject({
       clusters: [
@@ -97,6 +99,6 @@ describe('config generate', () => {
         },
       ],
     })
-    expect([...called]).toEqual(['eu-west-1'])
+    expect([...calledRegions]).toEqual(['eu-west-1'])
   })
 })

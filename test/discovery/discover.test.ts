@@ -12,7 +12,7 @@ import { expectScreen } from '../assertions/screens.js'
 import { at, useAwsEnvironment } from '../aws/stand-ins.js'
 import { RecordingIo } from '../harness/io.js'
 import { skipping } from '../harness/skip.js'
-import { cloudHsm, coldClone, fixture, serve } from './fixture-regions.js'
+import { coldClone, mockCloudHsm, readFixture, serveFixture } from './fixture-regions.js'
 
 const [US, EU] = [at('us-east-1'), at('eu-west-1')]
 const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
@@ -27,7 +27,7 @@ beforeEach(() => {
 afterEach(() => nock.cleanAll())
 afterAll(() => nock.restore())
 
-function named(...refs: string[]): ClusterSelector {
+function selectorFor(...refs: string[]): ClusterSelector {
   return { aws, io, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
 }
 
@@ -41,12 +41,12 @@ describe("one Region's list", () => {
 
   test('all pages are read, past an empty one and an error that is retried', async () => {
     process.env['AWS_MAX_ATTEMPTS'] = '2'
-    cloudHsm()
+    mockCloudHsm()
       .post('/')
       .reply(200, { Clusters: [{ ClusterId }], NextToken: 'two' })
-    cloudHsm().post('/', /two/).reply(503, {})
-    cloudHsm().post('/', /two/).reply(200, { Clusters: [], NextToken: 'three' })
-    cloudHsm()
+    mockCloudHsm().post('/', /two/).reply(503, {})
+    mockCloudHsm().post('/', /two/).reply(200, { Clusters: [], NextToken: 'three' })
+    mockCloudHsm()
       .post('/', /three/)
       .reply(200, { Clusters: [{ ClusterId: 'cluster-bbbbbbbbbbb' }] })
     expect(letters(await describeClusters(aws, US))).toBe('ab')
@@ -59,10 +59,10 @@ describe("one Region's list", () => {
     ['ThrottlingException', 'AWS_FAILED', 400],
     ['CloudHsmInternalFailureException', 'AWS_UNREACHABLE', 500],
   ])("%s on a later page is %s, with AWS's words", async (__type, code, status) => {
-    cloudHsm()
+    mockCloudHsm()
       .post('/')
       .reply(200, { Clusters: [{ ClusterId }], NextToken: 'two' })
-    cloudHsm().post('/').reply(status, { __type, Message: 'Our words' })
+    mockCloudHsm().post('/').reply(status, { __type, Message: 'Our words' })
     expect(await errorOf(describeClusters(aws, US))).toMatchObject({
       code,
       message: expect.stringContaining(`${__type}: Our words`),
@@ -78,7 +78,7 @@ describe("one Region's list", () => {
       { Clusters: [{ ClusterId, Hsms: [{ HsmId: 'hsm-aaaaaaaaaaa', EniIp: 'example.com' }] }] },
     ],
   ])('a response with %s is an error', async (_, body) => {
-    cloudHsm().post('/').reply(200, body)
+    mockCloudHsm().post('/').reply(200, body)
     expect(await errorOf(describeClusters(aws, US))).toMatchObject({
       code: 'AWS_FAILED',
       message: expect.not.stringContaining('SECRET'),
@@ -90,7 +90,7 @@ describe("one Region's list", () => {
       State,
       HsmId: `hsm-aaaaaaaaaa${index + 2}`,
     }))
-    cloudHsm()
+    mockCloudHsm()
       .post('/')
       .reply(200, {
         Clusters: [
@@ -116,19 +116,19 @@ describe('a search', () => {
     ['lineage-against-certificates', [1, 1]],
     ['three-regions-mixed', [2, 1]],
   ])('the clones of %s form groups of %j', async (name, sizes) => {
-    serve(name)
+    serveFixture(name)
     const { groups } = await searchProfiles(aws, {})
     expect(groups.map(({ clusters }) => clusters.length)).toEqual(sizes)
   })
 
   test('a clone is found in a Region that is newer than lockstep', async () => {
-    serve(undefined, { 'eu-east-9': coldClone() })
+    serveFixture(undefined, { 'eu-east-9': coldClone() })
     const { groups } = await searchProfiles(aws, {})
     expect(groups.map(({ clusters }) => letters(clusters))).toEqual(['adb'])
   })
 
   test("a Region that isn't enabled or lacks CloudHSM fails only if it's named", async () => {
-    serve(undefined, {
+    serveFixture(undefined, {
       'af-south-1': { error: 'UnrecognizedClientException' },
       'eu-east-9': { error: 'InternalFailure' },
     })
@@ -139,51 +139,59 @@ describe('a search', () => {
 
   test('credentials that all Regions reject are an error, and not an empty list', async () => {
     const rejects = { error: 'UnrecognizedClientException' }
-    serve(undefined, { 'us-east-1': rejects, 'eu-west-1': rejects })
+    serveFixture(undefined, { 'us-east-1': rejects, 'eu-west-1': rejects })
     expect((await errorOf(searchProfiles(aws, {}))).code).toBe('AWS_SIGN_IN_FAILED')
   })
 
   test("clusters count even if their backups can't be listed", async () => {
-    serve(undefined, { 'eu-west-1': { backupsError: 'AccessDeniedException' } })
+    serveFixture(undefined, { 'eu-west-1': { backupsError: 'AccessDeniedException' } })
     const { clusters, failures } = await searchProfiles(aws, {})
-    expect([letters(clusters), failures]).toMatchObject(['ba', [{ error: { code: 'AWS_DENIED' } }]])
+    expect(letters(clusters)).toBe('ba')
+    expect(failures).toMatchObject([{ error: { code: 'AWS_DENIED' } }])
   })
 
   test("an origin in a Region that wasn't searched is named", async () => {
-    serve()
+    serveFixture()
     const { unseenOrigins } = await searchProfiles(aws, { regions: [EU.region] })
     expect(unseenOrigins).toMatchObject([{ message: expect.stringContaining(A) }])
   })
 
   test('an origin in another account is named with that account', async () => {
-    const shared = fixture()['eu-west-1']?.Backups ?? []
-    serve(undefined, { 'us-east-1': { Clusters: [] }, 'eu-west-1': { Backups: [], shared } })
+    const shared = readFixture()['eu-west-1']?.Backups ?? []
+    serveFixture(undefined, { 'us-east-1': { Clusters: [] }, 'eu-west-1': { Backups: [], shared } })
     const { unseenOrigins } = await searchProfiles(aws, {})
     expect(unseenOrigins).toMatchObject([{ message: expect.stringMatching(`${A}.*111122223333`) }])
   })
 
   test("an origin that was deleted isn't reported", async () => {
-    serve(undefined, { 'us-east-1': { Clusters: [] } })
+    serveFixture(undefined, { 'us-east-1': { Clusters: [] } })
     expect((await searchProfiles(aws, {})).unseenOrigins).toEqual([])
   })
 
   test("clusters list shows the groups and the gaps, and escapes AWS's text", async () => {
     const denies = { error: 'AccessDeniedException' }
     const odd = coldClone({ HsmType: 'hsm\n\u001b[2J', TagList: [{ Key: 'Name', Value: '$(id)' }] })
-    serve('three-regions-mixed', { 'us-west-1': denies, 'us-west-2': denies, 'eu-north-1': odd })
+    serveFixture('three-regions-mixed', {
+      'us-west-1': denies,
+      'us-west-2': denies,
+      'eu-north-1': odd,
+    })
     expectScreen('clusters-list.txt', renderClusters(await searchProfiles(aws, {}), true))
   })
 })
 
 describe('--cluster', () => {
   test.each([
-    ['no cluster stands for the only group of clones', [], 'ab', 'd'],
+    ['without a cluster, the only group of clones is chosen', [], 'ab', 'd'],
     ['one cluster is the source of its clones', ['cluster-bbbbbbbbbbb'], 'ba', 'd'],
-    ['several clusters stand only for themselves', [B, A], 'ba', ''],
+    ['with several clusters, exactly those are chosen', [B, A], 'ba', ''],
   ])('%s', async (_, refs, running, cold) => {
-    serve(undefined, { 'eu-north-1': coldClone() })
-    const chosen = await chooseClusters(named(...refs))
-    expect([letters(chosen.clusters), letters(chosen.cold)]).toEqual([running, cold])
+    serveFixture(undefined, { 'eu-north-1': coldClone() })
+    const chosen = await chooseClusters(selectorFor(...refs))
+    expect({ running: letters(chosen.clusters), cold: letters(chosen.cold) }).toEqual({
+      running,
+      cold,
+    })
   })
 
   test.each([
@@ -195,14 +203,14 @@ describe('--cluster', () => {
     ["skipping a cluster's last HSM", [A], ['hsm-aaaaaaaaaa2', 'hsm-aaaaaaaaaa3'], 'USAGE'],
     ['skipping the only named cluster', [A], ['us-east-1'], 'CLUSTER_UNUSABLE'],
   ])('%s is refused', async (_, refs, skip, code) => {
-    serve('unrelated', { 'us-west-2': { error: 'InternalFailure' } })
-    expect((await errorOf(chooseClusters(named(...refs), skipping(...skip)))).code).toBe(code)
+    serveFixture('unrelated', { 'us-west-2': { error: 'InternalFailure' } })
+    expect((await errorOf(chooseClusters(selectorFor(...refs), skipping(...skip)))).code).toBe(code)
   })
 
   test("a skipped Region isn't called, and one that fails gets a warning", async () => {
-    const called = serve(undefined, { 'us-west-2': { error: 'InternalFailure' } })
-    await chooseClusters(named(B), skipping('us-east-1'))
-    expect(called).toEqual(new Set(['eu-west-1', 'us-west-2']))
+    const calledRegions = serveFixture(undefined, { 'us-west-2': { error: 'InternalFailure' } })
+    await chooseClusters(selectorFor(B), skipping('us-east-1'))
+    expect(calledRegions).toEqual(new Set(['eu-west-1', 'us-west-2']))
     expect(io.warnings).toEqual([expect.stringContaining('us-west-2')])
   })
 })

@@ -4,7 +4,7 @@ import nock from 'nock'
 import { projectPath } from '../harness/project.js'
 
 /** What one Region answers. `error` is the name of its error for all calls. */
-interface Answers {
+interface RegionFixture {
   Clusters?: Cluster[]
   Backups?: Backup[]
   shared?: Backup[]
@@ -12,14 +12,18 @@ interface Answers {
   backupsError?: string
 }
 
-/** Serves a case of fixtures/aws with changes, as the enabled Regions. It returns the Regions that were called. */
-export function serve(
+/**
+ * Mocks AWS with a case of fixtures/aws, whose Regions become the account's enabled Regions.
+ * @param changes what to replace or add in each Region's responses
+ * @returns a set to which each Region is added when it's called
+ */
+export function serveFixture(
   name = 'two-regions-one-family',
-  changes: Record<string, Answers> = {},
+  changes: Record<string, RegionFixture> = {},
 ): Set<string> {
-  const regions = fixture(name)
+  const regions = readFixture(name)
   const names = Object.keys({ ...regions, ...changes })
-  const called = new Set<string>()
+  const calledRegions = new Set<string>()
   nock(/account/)
     .persist()
     .post('/listRegions')
@@ -32,11 +36,11 @@ export function serve(
       error,
       backupsError,
     } = { ...regions[region], ...changes[region] }
-    cloudHsm(region)
+    mockCloudHsm(region)
       .persist()
       .post('/')
       .reply(function (_, body) {
-        called.add(region)
+        calledRegions.add(region)
         const isBackups = this.req.headers['x-amz-target']?.endsWith('Backups')
         const __type = error ?? (isBackups && backupsError)
         if (__type)
@@ -47,11 +51,11 @@ export function serve(
         ]
       })
   }
-  return called
+  return calledRegions
 }
 
 /** Reads a case of fixtures/aws, by Region. */
-export function fixture(name = 'two-regions-one-family'): Record<string, Answers> {
+export function readFixture(name = 'two-regions-one-family'): Record<string, RegionFixture> {
   const folder = projectPath('fixtures/aws', name)
   return Object.fromEntries(
     readdirSync(folder).map((file) => [
@@ -62,12 +66,12 @@ export function fixture(name = 'two-regions-one-family'): Record<string, Answers
 }
 
 /** Returns a further clone of the usual family, without HSMs. */
-export function coldClone(changes: Cluster = {}): Answers {
-  const [clone] = fixture()['eu-west-1']?.Clusters ?? []
+export function coldClone(changes: Cluster = {}): RegionFixture {
+  const [clone] = readFixture()['eu-west-1']?.Clusters ?? []
   return { Clusters: [{ ...clone, ClusterId: 'cluster-ddddddddddd', Hsms: [], ...changes }] }
 }
 
 /** Intercepts a Region's CloudHSM API. */
-export function cloudHsm(region = 'us-east-1'): nock.Scope {
+export function mockCloudHsm(region = 'us-east-1'): nock.Scope {
   return nock(`https://cloudhsmv2.${region}.amazonaws.com`)
 }

@@ -10,7 +10,7 @@ import { addFamily } from '../../src/init/add-family.js'
 import { errorOf } from '../assertions/errors.js'
 import { expectScreen } from '../assertions/screens.js'
 import { useAwsEnvironment } from '../aws/stand-ins.js'
-import { coldClone, serve } from '../discovery/fixture-regions.js'
+import { coldClone, serveFixture } from '../discovery/fixture-regions.js'
 import { RecordingIo } from '../harness/io.js'
 
 const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
@@ -35,7 +35,7 @@ describe('init', () => {
   let file: string
   beforeEach(() => {
     file = home.path('lockstep.yaml')
-    serve(undefined, { 'eu-north-1': coldClone() })
+    serveFixture(undefined, { 'eu-north-1': coldClone() })
   })
 
   test('a new file has the source, its clones and a state in Secrets Manager', async () => {

@@ -18,7 +18,7 @@ import { A, ADMIN_SECRET, AP, B, C, EU, FIRST_PASSWORD, US, USER } from '../../w
 import { World } from '../../world/world.js'
 import { openInFolder } from './open-in-folder.js'
 
-const LOGIN = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
+const CREDENTIAL = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
 const newFolder = tempFolders()
 let folder: string
 let io: RecordingIo
@@ -125,7 +125,7 @@ describe('password sources', () => {
   })
 })
 
-describe('an open family', () => {
+describe("a family's context", () => {
   test("a Region's state, secrets and clusters are read with its profile and role", async () => {
     const role = 'arn:aws:iam::111122223333:role'
     const connect = jest.fn((_: AwsScope) => Promise.reject(new Error('no answer')))
@@ -146,10 +146,10 @@ describe('an open family', () => {
       family.states.backendOf(US).read(),
       family.states.backendOf(EU).read(),
     ])
-    const used = connect.mock.calls.map(
-      ([place]) => `${place.region} ${place.profile} ${place.roleArn}`,
+    const usedScopes = connect.mock.calls.map(
+      ([scope]) => `${scope.region} ${scope.profile} ${scope.roleArn}`,
     )
-    expect(new Set(used)).toEqual(
+    expect(new Set(usedScopes)).toEqual(
       new Set([`${US} own ${role}/check`, `${EU} shared ${role}/check`]),
     )
   })
@@ -160,9 +160,9 @@ describe('an open family', () => {
     world.settings = { ...world.settings, members: [{ ...world.settings.members[0], roleArn }] }
     const roles = await world.run(async (family) => {
       const connect = jest.spyOn(family.aws, 'secretsManager')
-      family.aws.fetchCallerArn = async (place) => place.roleArn ?? 'no role'
+      family.aws.fetchCallerArn = async (scope) => scope.roleArn ?? 'no role'
       await change(family, 'rotate', { confirm: world.confirm })
-      return new Set(connect.mock.calls.map(([place]) => place.roleArn))
+      return new Set(connect.mock.calls.map(([scope]) => scope.roleArn))
     })
     expect(world.published(US)[0]?.password.equals(FIRST_PASSWORD)).toBe(false)
     expect(roles).toEqual(new Set([roleArn]))
@@ -198,7 +198,7 @@ describe('an open family', () => {
     expect((await real.states.backendOf(US).read()).text).toBeNull()
   })
 
-  test('a hook inherits all but the passwords, and the operator gets its output', async () => {
+  test('a hook inherits all but the passwords, and its output is shown', async () => {
     const passwords = { ADMIN: 'TEST-one', OLD: 'TEST-two', CLOUDHSM_PIN: 'app:TEST-one' }
     Object.assign(process.env, passwords, {
       KUBECONFIG: '/kube',
@@ -217,7 +217,7 @@ describe('an open family', () => {
     const error = await errorOf(
       family.hooks.run('after-change', {
         region: EU,
-        users: [LOGIN.user],
+        users: [CREDENTIAL.user],
         generation: 'g',
         isJob: false,
       }),
@@ -243,11 +243,12 @@ function open(keys?: object, options?: OpenFamilyOptions): Promise<FamilyContext
   return openInFolder(folder, io, keys, options)
 }
 
+/** Reads the user's password from a source, and returns it as plain text. */
 async function read(source: string): Promise<string> {
   const family = await open()
   const password = await family.readPassword(
     parsePasswordSource(source, folder),
-    { label: 'it', user: LOGIN.user },
+    { label: 'it', user: CREDENTIAL.user },
     US,
   )
   return password.reveal()

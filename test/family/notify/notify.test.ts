@@ -25,7 +25,7 @@ const OTHER_ACCOUNT = '444455556666'
 const TEXT = 'SIMULATOR lockstep repair payments: paused\n<!channel>\\x07'
 
 const posted: unknown[] = []
-/** The webhook answers with the status that its path begins with. */
+/** A webhook that answers with the HTTP status that the request's path begins with. */
 const webhook = await listenOnLoopback(
   createServer(async (request, response) => {
     posted.push(await json(request))
@@ -42,12 +42,12 @@ const fleet = await simulate({
   secrets: [{ region: 'eu-west-1', name: 'slack', value: `${webhook.url}/200` }],
 })
 const home = useAwsEnvironment()
-let earlierMessages = 0
+let earlierMessageCount = 0
 
 beforeEach(async () => {
   Object.assign(process.env, fleet.env, { AWS_MAX_ATTEMPTS: '1' })
   posted.length = 0
-  earlierMessages = (await fleet.state()).messages?.length ?? 0
+  earlierMessageCount = (await fleet.state()).messages?.length ?? 0
 })
 afterEach(() => fleet.fault('region-lost', '--off'))
 afterAll(async () => {
@@ -58,7 +58,7 @@ afterAll(async () => {
 test("a topic's name gets one message, in the account of the family's role", async () => {
   const keys = { 'role-arn': `arn:aws:iam::${OTHER_ACCOUNT}:role/rotate` }
   expect(await send(['sns:{family}'], { keys })).toEqual([])
-  expect(await published()).toMatchObject([
+  expect(await readSnsMessages()).toMatchObject([
     {
       to: `arn:aws:sns:us-east-1:${OTHER_ACCOUNT}:payments`,
       subject: 'SIMULATOR lockstep repair payments: paused',
@@ -70,7 +70,7 @@ test("a topic's name gets one message, in the account of the family's role", asy
 test("the next Region's topic and secret stand in for those that don't answer", async () => {
   await fleet.fault('region-lost', '--region=us-east-1', '--fast')
   expect(await send(['sns:ops', 'webhook:secretsmanager:slack'])).toEqual([])
-  expect(await published()).toMatchObject([{ region: 'eu-west-1' }])
+  expect(await readSnsMessages()).toMatchObject([{ region: 'eu-west-1' }])
   expect(posted).toMatchObject([{ text: TEXT.replace('<', '&lt;') }])
 })
 
@@ -79,7 +79,7 @@ test("a topic's ARN in a skipped Region gets a warning instead of a call", async
     (region) => `sns:arn:aws:sns:${region}:${ACCOUNT}:ops`,
   )
   expect(await send(topics, { skip: ['us-east-1'] })).toHaveLength(1)
-  expect(await published()).toMatchObject([{ region: 'eu-west-1' }])
+  expect(await readSnsMessages()).toMatchObject([{ region: 'eu-west-1' }])
 })
 
 test("a command gets the message, but not the admin's password", async () => {
@@ -114,7 +114,7 @@ test('a receiver that fails causes a warning without its URL, command or output'
   expect(warnings.join()).not.toContain('TOKEN')
 })
 
-test('a receiver that hangs is given up', async () => {
+test('a receiver that hangs times out with a warning', async () => {
   using unreachable = await listenOnLoopback(createServer())
   const clock = {
     now: Date.now,
@@ -204,8 +204,9 @@ async function send(
   return io.warnings
 }
 
-async function published() {
-  return (await fleet.state()).messages?.slice(earlierMessages)
+/** Returns the messages that the simulated SNS has received during this test. */
+async function readSnsMessages() {
+  return (await fleet.state()).messages?.slice(earlierMessageCount)
 }
 
 function settingsWith(keys: object): FamilySettings {

@@ -10,34 +10,42 @@ import { commandsIn } from '../../assertions/screens.js'
 import { EU, US, USER } from '../../world/layout.js'
 import { rotatedWorld, type World } from '../../world/world.js'
 
-const OTHER = new Secret('changed-by-hand')
+const OTHER_PASSWORD = new Secret('changed-by-hand')
 
 test.each<[Condition, (world: World) => unknown]>([
-  ['degraded', (world) => world.hsms.setPassword(USER, OTHER, world.hsms.in(US)[1]?.hsmId)],
-  ['refuses', (world) => world.hsms.setPassword(USER, OTHER, US)],
+  [
+    'degraded',
+    (world) => world.hsms.setPassword(USER, OTHER_PASSWORD, world.hsms.in(US)[1]?.hsmId),
+  ],
+  ['refuses', (world) => world.hsms.setPassword(USER, OTHER_PASSWORD, US)],
   ['unreachable', (world) => world.setLost(US)],
   ['cold', (world) => world.hsms.remove(US)],
   ['stopped', failAfterChange],
-])('check finds the condition %s, and status says the same afterward', async (condition, harm) => {
+])('check finds the condition %s, and status says the same afterward', async (condition, injectFault) => {
   const world = await rotatedWorld({ utility: 'cmu', hooks: true })
-  await harm(world)
+  await injectFault(world)
   const check = await world.run(checkFamily)
   const status = await world.run(readStatus)
-  expect(check.regions.map((one) => one.condition)).toEqual([condition, 'works', 'works'])
+  expect(check.regions.map((region) => region.condition)).toEqual([condition, 'works', 'works'])
   // Only a login shows that a Region works.
-  expect(status.regions.map((one) => one.condition)).toEqual([condition, 'untried', 'untried'])
+  expect(status.regions.map((region) => region.condition)).toEqual([
+    condition,
+    'untried',
+    'untried',
+  ])
 })
 
 test.each<[string, (world: World) => void]>([
   ['has another password in its PIN', changePin],
-  ['has a replica that AWS reports as failed', replicateOverOther],
-])("status isn't green for a secret that %s, and names the step of check", async (_, harm) => {
+  ['has a replica that AWS reports as failed', addFailingReplica],
+])("status isn't green for a secret that %s, and names the step of check", async (_, injectFault) => {
   const world = await rotatedWorld()
-  harm(world)
+  injectFault(world)
   await world.time.pass(3_600_000)
   const check = await world.run(checkFamily)
   const status = await world.run(readStatus)
-  expect([check.state, findWorstProblem(status)?.tone]).toEqual(['not-ready', 'warning'])
+  expect(check.state).toBe('not-ready')
+  expect(findWorstProblem(status)?.tone).toBe('warning')
   expect(commandsIn(status.next)).toEqual([commandsIn(check.next)[0]])
 })
 
@@ -76,8 +84,8 @@ function changePin(world: World): void {
   world.cloud.write(EU, world.secretOf(), JSON.stringify({ ...secret, pin: `${USER}:outdated` }))
 }
 
-/** The replica fails, because that Region has a secret with this name. */
-function replicateOverOther(world: World): void {
+/** Replicates the secret to a Region that has one of the same name, so that the replica fails. */
+function addFailingReplica(world: World): void {
   world.cloud.send(US, 'ReplicateSecretToRegions', {
     SecretId: world.secretOf(),
     AddReplicaRegions: [{ Region: EU }],

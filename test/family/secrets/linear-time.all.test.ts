@@ -8,10 +8,13 @@ import { sanitizeUntrusted } from '../../../src/core/text/printable.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import { parseSecretText, updateSecretText } from '../../../src/family/secrets/secret-text.js'
 
-/** At this size, linear time is about a second, and quadratic time is minutes. */
+/**
+ * The length of the long inputs, in characters. At this size, linear time is about a second, and
+ * quadratic time is minutes.
+ */
 const SIZE = 1024 * 1024
-/** Jest's own timeout can't interrupt a regular expression. */
-const GIVE_UP_MS = 50_000
+/** The time limit of `withTimeout`. Jest's own timeout can't interrupt a regular expression. */
+const TIMEOUT_MS = 50_000
 
 const USER = { type: 'CU', name: 'blue' } as const
 
@@ -26,14 +29,14 @@ test.each([
     secretWith(`"a":"${'%21'.repeat(31)} ",`.repeat(99), '!'.repeat(32)),
   ],
 ])('a secret with %s is updated in linear time', (_, text) => {
-  expect(inTime(() => update(text))).toContain('TEST-new')
+  expect(withTimeout(() => update(text))).toContain('TEST-new')
 })
 
 test.each([
   ['a long key above many values', `"${fill('x')}":{${fill('"apwd":0,')}"a":0},`],
   ['deep nesting below a repeated key', `"a":${'['.repeat(30_000)}${']'.repeat(30_000)},"a":0,`],
 ])('a secret with %s is refused', (_, members) => {
-  expect(() => inTime(() => update(secretWith(members)))).toThrow(LockstepError)
+  expect(() => withTimeout(() => update(secretWith(members)))).toThrow(LockstepError)
 })
 
 test.each([
@@ -46,7 +49,7 @@ test.each([
   // These passwords begin alike, and overlap everywhere in the first text.
   for (let length = 7; length < 300; length += 1) new Secret('a'.repeat(length))
   const text = fill(repeated)
-  const screen = inTime(() => {
+  const screen = withTimeout(() => {
     const { headline, details } = new Message(text, new Quotation(text))
     const lines = [headline, ...details, new Facts(['by', sanitizeUntrusted(text)])]
     return formatForStream({ isTTY: true, columns: 80 }, lines, NO_GLOBAL_FLAGS)
@@ -68,6 +71,6 @@ function update(text: string): string {
   return updateSecretText(new Secret(text), { users: [USER], old, next }).text.reveal()
 }
 
-function inTime(work: () => string): string {
-  return runInNewContext('work()', { work }, { timeout: GIVE_UP_MS })
+function withTimeout(work: () => string): string {
+  return runInNewContext('work()', { work }, { timeout: TIMEOUT_MS })
 }

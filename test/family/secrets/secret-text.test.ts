@@ -15,7 +15,7 @@ test.each(['', ' {}\n'])('the empty secret %j gets a username, a password and a 
   })
 })
 
-test('whole passwords and PINs follow, and the rest stays byte for byte', () => {
+test('whole passwords and PINs are replaced, and the rest stays byte for byte', () => {
   const text = `\ufeff{ "9": 12345678901234567890, "password" : "TEST-old",\r\n "username":"blue",
     "note": "caf\\u00e9", "deep": [{"copy": "TEST-old"}, "blue:TEST-old"], "host": "blue:443" }`
   expect(update(text)).toEqual({ text: text.replaceAll('TEST-old', 'TEST-new'), leftovers: [] })
@@ -75,7 +75,7 @@ test.each([
   expect(leftovers).toEqual(Object.keys(other).slice(-1))
 })
 
-test("an alternating user's name follows under keys that mean a user, and under no others", () => {
+test("an alternating user's name is replaced under keys that mean a user, and under no others", () => {
   const names = (name: string) => ({ username: name, cuName: name, hsm: { crypto_user: name } })
   const others = {
     key_label: 'blue',
@@ -104,7 +104,7 @@ test("HSM_USER follows an alternating user, and another system's login stays", (
 test.each([
   'blue:TEST-older',
   'green:TEST-older',
-])('the PIN %s follows, although another tool has changed only the other values', (pin) => {
+])('the PIN %s is replaced, although another tool has changed only the other values', (pin) => {
   const secret = { username: 'blue', password: 'TEST-old', pin, uri: `pkcs11:?pin-value=${pin}` }
   expect(JSON.parse(update(JSON.stringify(secret)).text)).toMatchObject({
     pin: 'blue:TEST-new',
@@ -132,6 +132,7 @@ test.each([
   expect(JSON.stringify(error)).not.toContain('TEST')
 })
 
+/** Replaces the credential in a secret's text, and returns the result as plain text. */
 function update(before: string, user: Credential['user'] = BLUE, password = 'TEST-new') {
   const old = parseSecretText(new Secret(before), [BLUE, GREEN], 'the secret')
   const next = { user, password: new Secret(password) }

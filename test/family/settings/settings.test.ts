@@ -14,7 +14,7 @@ import { tempFolders } from '../../harness/temp-folder.js'
 const US = 'us-east-1/cluster-aaaaaaaaaaa'
 const ROTATED_ADMINS = 'second-admin: two, admin-state: secretsmanager:admins'
 const EU = 'eu-west-1/cluster-bbbbbbbbbbb'
-/** The keys that a test adds to the family begin in line 9. */
+/** A valid lockstep.yaml. The keys that a test adds to the family begin in line 9. */
 const BASE = `version: 1
 defaults:
   source: ${US}
@@ -126,10 +126,10 @@ describe('mistakes', () => {
     ['user', 4, 'users', BASE.replace('users', 'user')],
     ['bakeTime', 9, 'bake-time', `${BASE}    bakeTime: 1m`],
     ['profil', 11, 'profile', `${BASE}    cold:\n    - cluster: ${EU}\n      profil: dr`],
-  ])('the key %s is named with line %d and the key %s', async (key, line, meant, text) => {
+  ])('the key %s is named with line %d and the key %s', async (key, line, suggestion, text) => {
     const { message, remedy } = await errorOf(() => parseSettings(text, 'a.yaml').family())
     expect(message).toBe(`a.yaml, line ${line}: unknown key "${key}"`)
-    expect(stepText(remedy)).toContain(`${meant}?`)
+    expect(stepText(remedy)).toContain(`${suggestion}?`)
   })
 
   test.each([
@@ -169,10 +169,8 @@ describe('mistakes', () => {
     ['invalid YAML (duplicate key)', ['every: 1d']],
   ])('"%s" is reported with its line', async (words, lines) => {
     const { code, message } = await errorOf(() => parse(...lines))
-    expect([code, message]).toEqual([
-      'SETTINGS_INVALID',
-      expect.stringContaining(`line 9: ${words}`),
-    ])
+    expect(code).toBe('SETTINGS_INVALID')
+    expect(message).toContain(`line 9: ${words}`)
   })
 
   test("if only some clusters have a secret, the others' applications aren't forgotten", async () => {
@@ -292,7 +290,7 @@ describe('several families', () => {
 describe('the reference', () => {
   test('lockstep.schema.json is that of the schema', async () => {
     const schema = z.toJSONSchema(fileSchema, { io: 'input', target: 'draft-7' })
-    await expectCurrent('docs/lockstep.schema.json', () => `${JSON.stringify(schema, null, 2)}\n`)
+    await expectUpToDate('docs/lockstep.schema.json', () => `${JSON.stringify(schema, null, 2)}\n`)
   })
 
   test("settings.md has the schema's keys", async () => {
@@ -303,7 +301,7 @@ describe('the reference', () => {
       return `| \`${key}\` | ${required.includes(key) ? 'required' : shown} | ${description} |\n`
     })
     const table = `| Key | Default | Meaning |\n|---|---|---|\n${rows.join('')}`
-    await expectCurrent('docs/settings.md', (page) =>
+    await expectUpToDate('docs/settings.md', (page) =>
       page.replace(/(?<=## Keys\n\n)(\|.*\n)*/, table),
     )
   })
@@ -315,19 +313,24 @@ describe('the reference', () => {
   })
 })
 
+/** Returns the settings of the family in `BASE`, with these lines added to it. */
 function parse(...lines: string[]) {
   const text = BASE + lines.map((line) => `    ${line}\n`).join('')
   return parseSettings(text, '/etc/hsm/lockstep.yaml').family('payments')
 }
 
-async function expectCurrent(file: string, update: (text: string) => string): Promise<void> {
+/** Expects that `update` wouldn't change a file. With UPDATE_SCREENS, it writes the file first. */
+async function expectUpToDate(file: string, update: (text: string) => string): Promise<void> {
   const path = projectPath(file)
   const current = update(await readFile(path, 'utf8'))
   if (process.env['UPDATE_SCREENS']) await writeFile(path, current)
   expect(await readFile(path, 'utf8')).toBe(current)
 }
 
-/** Only root can give a file away. Any other account poses as a different one. */
+/**
+ * Makes a file seem to belong to another account. Only root can change its owner, so any other
+ * account fakes its own ID instead.
+ */
 async function disown(path: string): Promise<void> {
   const uid = process.getuid?.() ?? 0
   if (uid === 0) await chown(path, 1, 1)

@@ -92,7 +92,7 @@ test("a full disk isn't taken for a lost race, for the key or for the state", as
   }
 })
 
-test("an amendment doesn't replace a damaged version that came first", async () => {
+test("an update without the lease doesn't replace a damaged version that came first", async () => {
   const state = new StoredState(REGION, openState(), new VirtualTime(), await openState().read())
   await append('damaged')
   expect((await errorOf(state.updateWithoutLease(() => undefined))).code).toBe('STATE_UNUSABLE')
@@ -138,6 +138,7 @@ function openState(stateKey = `# created: 2026\n${IDENTITY}\n`, region = REGION)
   return new FileBackend(region, async () => key)
 }
 
+/** Writes a text as the state's next version. */
 async function append(text: string, state = openState()): Promise<StateVersion> {
   return state.write(await state.read(), new Secret(text))
 }

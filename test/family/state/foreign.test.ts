@@ -102,7 +102,8 @@ test('a failover only warns, and keeps the histories apart', async () => {
   expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US}`])
   expect((await failOver(world)).outcome).toBe('done')
   expect(world.events.filter(({ type }) => type === 'warning')).toHaveLength(1)
-  expect([world.works(EU), world.works(AP)]).toEqual([true, true])
+  expect(world.works(EU)).toBe(true)
+  expect(world.works(AP)).toBe(true)
   expect(JSON.stringify(world.state(AP)?.decisions)).not.toContain('stranger')
   expect(world.state(EU)?.certificate).toBe(OTHER_CERTIFICATE)
 })
@@ -144,13 +145,11 @@ test("password get works while CloudHSM's API doesn't answer", async () => {
 
 test("without a secret, a failover doesn't set a foreign state's password", async () => {
   const world = await rotatedWorld({ secrets: 'none' })
-  const own = new Secret('TEST-production')
+  const ownPassword = new Secret('TEST-production')
   makeForeign(world, EU)
-  world.hsms.setPassword(USER, own, EU)
-  expect([(await failOver(world)).outcome, world.hsms.accept(USER, own, EU)]).toEqual([
-    'partial',
-    true,
-  ])
+  world.hsms.setPassword(USER, ownPassword, EU)
+  expect((await failOver(world)).outcome).toBe('partial')
+  expect(world.hsms.accept(USER, ownPassword, EU)).toBe(true)
 })
 
 /** Gives a state another certificate, and one more decision. */
