@@ -104,10 +104,12 @@ export abstract class BaseCommand extends Command {
     })
     this.#flags = parsed.flags as SharedFlags
     this.#tokens = parsed.raw
-    this.io.globalFlags = mapGlobalFlags((name) => singleValue(parsed.flags[name]))
+    this.io.configure({
+      globalFlags: mapGlobalFlags((name) => singleValue(parsed.flags[name])),
+      verbose: this.#flags.verbose === true,
+      isJob: this.#flags.due === true,
+    })
     this.skip = Skip.combine(this.#flags.skip)
-    this.io.verbose = this.#flags.verbose === true
-    this.io.isJob = this.#flags.due === true
     this.format = this.#flags.format
     await this.#checkOutputFile(this.#flags)
     await this.logs.open(this.#flags)

@@ -65,7 +65,7 @@ export default class Check extends FamilyCommand {
     const { args, flags } = await this.parse(Check)
     const selectedFamilies = await this.openFamilies(args.family)
     // The check's role can change nothing, so the steps don't repeat it.
-    this.io.globalFlags = { ...this.io.globalFlags, 'role-name': undefined }
+    this.io.configure({ globalFlags: { ...this.io.globalFlags, 'role-name': undefined } })
     const families = await checkFamilies(selectedFamilies, {
       retry: flags.retry,
       keys: flags.keys,

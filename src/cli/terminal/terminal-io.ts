@@ -1,6 +1,6 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
 import { LockstepError, Message } from '../../core/errors/errors.js'
-import { NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
+import { type GlobalFlags, NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
 import type { AskSecretOptions, Io, RunEvent } from '../../core/io/io.js'
 import { printable } from '../../core/text/printable.js'
 import type { Secret } from '../../core/text/secret.js'
@@ -27,17 +27,21 @@ interface TerminalEvents {
   event: [event: RunEvent & { family?: string }]
 }
 
+/** What a command's flags mean for its output. */
+interface TerminalOptions {
+  /** Whether to print detailed, timestamped log lines, even in a terminal that could animate. */
+  readonly verbose: boolean
+  /** Whether this is a scheduled job. Some schedulers give it a terminal, but nobody is there. */
+  readonly isJob: boolean
+  readonly globalFlags: GlobalFlags
+}
+
 /**
  * The `Io` of the CLI, which prints events and asks questions on stderr. Text and questions
  * go through one queue, so that they don't mix with each other or with the animated task list.
  */
 export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
-  /** Whether to print detailed, timestamped log lines, even in a terminal that could animate. */
-  verbose = false
-  /** Whether this is a scheduled job. Some schedulers give it a terminal, but nobody is there. */
-  isJob = false
-  /** The flags that this run was given, and that every command which it prints repeats. */
-  globalFlags = NO_GLOBAL_FLAGS
+  #options: TerminalOptions = { verbose: false, isJob: false, globalFlags: NO_GLOBAL_FLAGS }
   readonly #progress = new Progress()
   /** The progress of each family, if several run at the same time. */
   readonly #progressByFamily = new Map<string, Progress>()
@@ -66,9 +70,19 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
     setMaxListeners(0, signal)
   }
 
+  /** Sets these options once the command's flags are parsed. The others keep their values. */
+  configure(options: Partial<TerminalOptions>): void {
+    this.#options = { ...this.#options, ...options }
+  }
+
+  /** The flags that this run was given, and that every command which it prints repeats. */
+  get globalFlags(): GlobalFlags {
+    return this.#options.globalFlags
+  }
+
   /** Whether a person sees how the run ends. */
   get isWatched(): boolean {
-    return hasTerminal() && !this.isJob && !process.env['CI']
+    return hasTerminal() && !this.#options.isJob && !process.env['CI']
   }
 
   /** Whether the run may have changed something. */
@@ -82,7 +96,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
 
   /** Whether progress is shown as an animated task list instead of log lines. */
   get #isLive(): boolean {
-    return canRedraw(process.stderr) && !this.verbose && !this.isJob
+    return canRedraw(process.stderr) && !this.#options.verbose && !this.#options.isJob
   }
 
   /**
@@ -129,7 +143,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
       this.note(...event.message.withPrefix(prefix).lines, ...event.commands)
     else if (this.#isLive) this.note(...progress.permanentLines(event))
     else {
-      const line = progress.logLine(event, this.verbose)
+      const line = progress.logLine(event, this.#options.verbose)
       if (line !== null) this.note(withTimestamp(prefix + line), ...quotationsOf(event))
     }
   }
@@ -214,7 +228,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
 
   /** Queues a prompt. A job is refused even if it has a terminal, since nobody would answer. */
   async #ask<T>(question: string, prompt: () => Promise<T>): Promise<T> {
-    if (this.isJob && hasTerminal()) {
+    if (this.#options.isJob && hasTerminal()) {
       const remedy = "With --due, add --yes, and don't take a password from a prompt."
       throw new LockstepError('USAGE', `a job can't ask "${question}"`, remedy)
     }
