@@ -13,7 +13,8 @@ const { fleet, env, hsmsWith } = await useDrillFleet()
 describe('a change', () => {
   test('--dry-run --json prints the plan, and changes nothing even with --yes', async () => {
     const { exitCode, stdout, stderr } = await run('rotate:start payments --dry-run --json --yes')
-    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('dry run')])
+    expect(exitCode).toBe(0)
+    expect(stderr).toContain('dry run')
     expect(JSON.parse(stdout).plan).toMatchObject({ kind: 'rotate', simulated: true })
     expect(await hsmsWith('TEST-old-1')).toBe(4)
   })
@@ -50,7 +51,8 @@ describe('a change', () => {
   test("a hook's syntax error is a blocker, and nothing of the hook is run", async () => {
     const file = await settingsWith('after-change: "touch ran\\nif true; then exit 0 fi"')
     const { exitCode, stderr } = await run('rotate:start payments -y --file', file)
-    expect([exitCode, await hsmsWith('TEST-old-1')]).toEqual([2, 4])
+    expect(exitCode).toBe(2)
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
     expect(stderr).toMatch(/can't read the hook after-change\n.*syntax error/)
     expect(await readdir(fleet.dir)).not.toContain('ran')
   })
@@ -112,30 +114,48 @@ test("after rotate admin, password get --admin --at delivers that time's passwor
 })
 
 describe('jobs and notifications', () => {
-  /** Returns the exit code, and then where and what a topic was told. Another receiver fails. */
-  async function notified(line: string): Promise<unknown[]> {
+  /**
+   * Runs a command, and returns its exit code, and the Region and outcome of each SNS message that
+   * it has sent. The family has a second receiver, which always fails.
+   */
+  async function runWithNotify(line: string): Promise<{ exitCode: unknown; sent: string[] }> {
     const file = await settingsWith('every: 90d\n    notify: [sns:ops, command:false]')
-    const earlier = (await fleet.state()).messages?.length
+    const earlierCount = (await fleet.state()).messages?.length
     const { exitCode } = await run(`${line} payments -y --file`, file)
     const { messages = [] } = await fleet.state()
-    const news = messages.slice(earlier)
-    return [exitCode, ...news.map(({ region, attributes }) => `${region} ${attributes['outcome']}`)]
+    const newMessages = messages.slice(earlierCount)
+    return {
+      exitCode,
+      sent: newMessages.map(({ region, attributes }) => `${region} ${attributes['outcome']}`),
+    }
   }
 
   test('a run notifies once and keeps its exit code, unless it is dry or nothing is due', async () => {
-    expect(await notified('rotate:start --due --dry-run')).toEqual([0])
-    expect(await notified('rotate:rollback')).toEqual([3, 'us-east-1 failed'])
-    expect(await notified('repair')).toEqual([0, 'us-east-1 done'])
-    await notified('dr:failover --lost eu-west-1')
-    expect(await notified('rotate:start --due')).toEqual([0])
-    expect(await notified('dr:failback')).toEqual([0, 'us-east-1 done'])
-    expect(await notified('rotate:start --due')).toEqual([0])
-    expect(await notified('rotate:start --pause-before eu-west-1')).toEqual([4, 'us-east-1 paused'])
-    expect(await notified('rotate:start --due')).toEqual([6, 'us-east-1 blocked'])
+    expect(await runWithNotify('rotate:start --due --dry-run')).toEqual({ exitCode: 0, sent: [] })
+    expect(await runWithNotify('rotate:rollback')).toEqual({
+      exitCode: 3,
+      sent: ['us-east-1 failed'],
+    })
+    expect(await runWithNotify('repair')).toEqual({ exitCode: 0, sent: ['us-east-1 done'] })
+    await runWithNotify('dr:failover --lost eu-west-1')
+    expect(await runWithNotify('rotate:start --due')).toEqual({ exitCode: 0, sent: [] })
+    expect(await runWithNotify('dr:failback')).toEqual({ exitCode: 0, sent: ['us-east-1 done'] })
+    expect(await runWithNotify('rotate:start --due')).toEqual({ exitCode: 0, sent: [] })
+    expect(await runWithNotify('rotate:start --pause-before eu-west-1')).toEqual({
+      exitCode: 4,
+      sent: ['us-east-1 paused'],
+    })
+    expect(await runWithNotify('rotate:start --due')).toEqual({
+      exitCode: 6,
+      sent: ['us-east-1 blocked'],
+    })
   })
 
   test("a failover doesn't use the lost Region's topic", async () => {
-    expect(await notified('dr:failover --lost us-east-1')).toEqual([0, 'eu-west-1 done'])
+    expect(await runWithNotify('dr:failover --lost us-east-1')).toEqual({
+      exitCode: 0,
+      sent: ['eu-west-1 done'],
+    })
   })
 
   test('--all exits with the worst result, and its lines and events name their family', async () => {
@@ -324,10 +344,8 @@ describe('a typo', () => {
       ['hsm-zzzzzzzzzzz', "can't skip hsm-zzzzzzzzzzz, which none of the remaining clusters has"],
     ]) {
       const { exitCode, stdout } = await run(`${command} --json --skip ${place}`)
-      expect([exitCode, JSON.parse(stdout)]).toMatchObject([
-        2,
-        { error: { code: 'USAGE', message } },
-      ])
+      expect(exitCode).toBe(2)
+      expect(JSON.parse(stdout)).toMatchObject({ error: { code: 'USAGE', message } })
     }
     expect(await hsmsWith('TEST-old-1')).toBe(4)
   })

@@ -1,5 +1,5 @@
-// The `users` commands as a person runs them, with their flags and without lockstep.yaml. Which step
-// follows what is tested in memory, in steps.test.ts and the random scenarios.
+// The `users` commands as a person runs them, with their flags and without lockstep.yaml. Which
+// step follows what is tested in memory, in steps.test.ts and the random scenarios.
 
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -63,7 +63,10 @@ test("users verify exits with 6 at a refusal and with 3 if it couldn't tell, and
   await start(CMU, { 0: [CHANGED] })
   const verify = `users:verify --user app --json ${CLUSTERS}`
   const { exitCode, stdout } = await run(verify)
-  expect([exitCode, stdout.includes('TEST-')]).toEqual([6, false])
+  expect({ exitCode, showsPassword: stdout.includes('TEST-') }).toEqual({
+    exitCode: 6,
+    showsPassword: false,
+  })
   await fleet.fault('unreachable', `--hsm=${HSMS[0]}`)
   expect((await run(verify)).exitCode).toBe(3)
 })
@@ -88,7 +91,8 @@ test.each(HSMS)('a repair keeps the ID of a user that %s has lost, or it fails',
   expect((await run('repair')).exitCode).toBe(4)
   await fleet.fault('refuse', ...refusal, '--off')
   await fleet.fault('drop', '--operation', 'change', '--nth', '1', `--hsm=${hsm}`)
-  expect([(await run('repair')).exitCode, await wrongHsms()]).toEqual([0, []])
+  expect((await run('repair')).exitCode).toBe(0)
+  expect(await wrongHsms()).toEqual([])
   const { hsms } = await fleet.state()
   const ids = hsms.map(({ users }) => users.find(({ name }) => name === 'app')?.id)
   expect(ids).toEqual([3, 3, 3, 3])
@@ -123,7 +127,8 @@ test.each([
   expect(askYesNo.mock.calls).toEqual([[expect.stringContaining('may lock admin')]])
   const { hsms } = await fleet.state()
   const admin = hsms[0]?.users.find(({ name }) => name === 'admin')
-  expect([exitCode, admin?.failures]).toEqual([3, failures])
+  expect(exitCode).toBe(3)
+  expect(admin?.failures).toEqual(failures)
 })
 
 test('a wrong passphrase is asked for again, and after three it is reported once', async () => {
@@ -135,7 +140,8 @@ test('a wrong passphrase is asked for again, and after three it is reported once
   for (let tries = 0; tries < 3; tries++)
     askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
   const { exitCode, stdout, stderr } = await run('status')
-  expect([exitCode, stdout, stderr.match(/Code: /g)?.length]).toEqual([3, '', 1])
+  expect({ exitCode, stdout }).toEqual({ exitCode: 3, stdout: '' })
+  expect(stderr.match(/Code: /g)).toHaveLength(1)
 })
 
 test("users sync takes AWS's user ID and server IDs", async () => {
