@@ -6,6 +6,10 @@ import { uncapitalize } from '../../core/text/format.js'
 import type { Block } from '../render/blocks.js'
 import { joinText, paint } from '../render/style.js'
 
+/**
+ * Renders steps that are all to be taken, each only once: the first after "Next:", and the others
+ * after "And:".
+ */
 export function renderSteps(...steps: (Step | null | undefined)[]): Block[] {
   const presentSteps = steps.flatMap((step) => step ?? [])
   return distinctBy(presentSteps, (step) => JSON.stringify(step)).flatMap((step, index) =>
