@@ -6,7 +6,6 @@ import { withReprompt } from '../core/io/reprompt.js'
 import { Skip } from '../core/model/skip.js'
 import { formatList } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
-import { chooseAdvice } from '../family/next-step/choose-advice.js'
 import { deliveryStepIfNeeded } from '../family/next-step/delivery.js'
 import { stepInputs } from '../family/next-step/facts.js'
 import { nextStep } from '../family/next-step/next-step.js'
@@ -248,22 +247,22 @@ function toChangeResult(
     otherRemedy: findings[0]?.remedy ?? null,
     ...(error === null ? { change: 'ended' } : { change: 'paused', toRepeat: plan.kind.toRepeat }),
   })
-  const advice = chooseAdvice(inputs)
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)
   const hasLeftOut = request.skip.regions.length + request.skip.hsms.length > 0
   const isPartial = hasLeftOut || findings.length > 0 || isUnfinished
-  const outcome = isPartial ? 'partial' : 'done'
+  const outcomeWithoutError = isPartial ? 'partial' : 'done'
+  const outcome = error ? 'paused' : outcomeWithoutError
+  const advice = plan.kind.chooseAdvice(inputs, { outcome, error, findings })
   return {
     family: status.family,
-    outcome: error ? 'paused' : outcome,
+    outcome,
     changed: true,
     ...runResult,
     plan: plan.summary,
     working: regionsWhere(status, (condition) => condition === 'works'),
     status,
     next: toStep(advice, family),
-    advice: () => advice,
     delivery: affectsApplications(plan.kind) ? deliveryStepIfNeeded(family, status) : undefined,
   }
 }

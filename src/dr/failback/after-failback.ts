@@ -9,6 +9,7 @@ import {
   withPrecondition,
 } from '../../family/next-step/advice.js'
 import { adviseRotation, canRotate } from '../../family/next-step/change-advice.js'
+import { chooseAdvice } from '../../family/next-step/choose-advice.js'
 import type { StepInputs } from '../../family/next-step/facts.js'
 import type { ChangeResult } from '../../rotation/model/change.js'
 
@@ -35,9 +36,11 @@ export class UnsyncedKeysError extends LockstepError {
  * Returns what to do after a failback. That is the advice after any change, except where the
  * failback knows more: which keys are missing, and that the traffic hasn't moved back yet.
  */
-export function adviceAfterFailback(inputs: StepInputs, change: ChangeResult): Advice | null {
-  const { outcome, error, findings, status } = change
-  const advice = change.advice?.()
+export function adviceAfterFailback(
+  inputs: StepInputs,
+  { outcome, error, findings }: Pick<ChangeResult, 'outcome' | 'error' | 'findings'>,
+): Advice | null {
+  const advice = chooseAdvice(inputs)
   // A password that has fallen due meanwhile is left to the next job.
   if (outcome === 'done' || !advice) return null
   const { action } = advice
@@ -60,7 +63,7 @@ export function adviceAfterFailback(inputs: StepInputs, change: ChangeResult): A
   // A resume may stop applications too, but its advice waits for the traffic already.
   const command = commandNameOf(action)
   const mayStopApplications = command === 'repair' || command === 'rotate start'
-  const mustWait = mayStopApplications && !status.outage && !lacksKeys
+  const mustWait = mayStopApplications && !inputs.status.outage && !lacksKeys
   return mustWait ? withPrecondition('traffic-back', advice) : advice
 }
 

@@ -13,7 +13,6 @@ import { isoTime } from '../../core/io/clock.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { Families } from '../../family/context/families.js'
 import type { FamilyContext } from '../../family/context/family.js'
-import { toStep } from '../../family/next-step/to-step.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { readRegions } from '../../family/regions/read-family.js'
 import { lostRegions, outageOf, readableRegions } from '../../family/regions/region.js'
@@ -28,10 +27,8 @@ import type { SyncedKey } from '../../key-sync/sync-keys.js'
 import { confirmBatch, planBatch, replanAndApply } from '../../rotation/batch-plan.js'
 import type { RepairOptions } from '../../rotation/kinds/repair.js'
 import type { ChangeRequest, ChangeResult } from '../../rotation/model/change.js'
-import { stepInputsOfChange } from '../../rotation/model/remedies.js'
 import { type PlannedChange, planChange } from '../../rotation/run-change.js'
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
-import { adviceAfterFailback } from './after-failback.js'
 import { failbackKind } from './kind.js'
 import { type FailbackKeyOptions, FailbackRejoin } from './rejoin.js'
 
@@ -142,7 +139,7 @@ function concludeFailback(
   { plan, rejoin, lost, interrupted }: FailbackPlan,
   change: ChangeResult,
 ): FailbackResult {
-  const { family, outcome, error, changed, status, delivery } = change
+  const { family, outcome, error, changed, status, next, delivery } = change
   const hasEnded = changed && error === null
   const endedAt = isoTime(plan.family.clock.now())
   const regions = status.regions
@@ -156,9 +153,6 @@ function concludeFailback(
       backupAt: null,
     }))
   const keys = rejoin.syncs.toReversed().flatMap((sync) => sync.keys)
-  const next = changed
-    ? toStep(adviceAfterFailback(stepInputsOfChange(plan), change), plan.family)
-    : change.next
   const findings = [
     ...change.findings,
     ...(hasEnded ? findingsAfterFailback(plan, rejoin, status) : []),

@@ -21,6 +21,7 @@ import {
 import type { ChangeKind, RejoinHandler } from '../../rotation/model/change-kind.js'
 import { failoverStepIfLost, familyNextStep } from '../../rotation/model/remedies.js'
 import { hasStages, lacksWorkingLogin } from '../../rotation/plan/stages.js'
+import { adviceAfterFailback } from './after-failback.js'
 
 interface FailbackOptions extends RepairOptions {
   /** The outage that `rejoin` ends. */
@@ -55,6 +56,7 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
       const otherRegions = context.regions.filter(({ region }) => region.name !== name)
       return familyNextStep({ ...context, regions: otherRegions })
     },
+    chooseAdvice: adviceAfterFailback,
     // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
     toRepeat: { kind: 'failback', flags },
     rejoin,

@@ -1,3 +1,4 @@
+import { chooseAdvice } from '../../family/next-step/choose-advice.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import { failoverStepIfLost } from '../model/remedies.js'
 
@@ -10,6 +11,7 @@ export const BASE_KIND: Omit<ChangeKind, 'name' | 'choose'> = {
   needsNoChange: () => false,
   notes: () => [],
   remedyForUnusableRegion: failoverStepIfLost,
+  chooseAdvice,
   toRepeat: null,
   rejoin: null,
 }

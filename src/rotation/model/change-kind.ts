@@ -4,9 +4,10 @@
 import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
-import type { RepeatedChange } from '../../family/next-step/facts.js'
+import type { Advice } from '../../family/next-step/advice.js'
+import type { RepeatedChange, StepInputs } from '../../family/next-step/facts.js'
 import type { Finding } from '../../family/results/findings.js'
-import type { ChangeKindName } from './change.js'
+import type { ChangeKindName, ChangeResult } from './change.js'
 import type {
   ChangeContext,
   ConfirmedCredential,
@@ -76,6 +77,12 @@ export interface ChangeKind {
 
   /** Returns the remedy for a Region that doesn't answer, or whose cluster can't be changed. */
   remedyForUnusableRegion(context: ChangeContext, unusable: UnusableRegion): Step | null
+
+  /** Chooses what a person should do after the change has run, to its end or to a pause. */
+  chooseAdvice(
+    inputs: StepInputs,
+    result: Pick<ChangeResult, 'outcome' | 'error' | 'findings'>,
+  ): Advice | null
 
   /** The change to run again after a pause, or null if `rotate resume` can finish it. */
   readonly toRepeat: RepeatedChange | null

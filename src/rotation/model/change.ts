@@ -5,7 +5,6 @@ import type { LockstepError } from '../../core/errors/errors.js'
 import type { ClusterId, HsmId, RegionName } from '../../core/ids.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { UtilityName } from '../../core/model/utility.js'
-import type { Advice } from '../../family/next-step/advice.js'
 import type { Status } from '../../family/regions/status.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import type { HookName } from '../../family/settings/settings.js'
@@ -189,9 +188,4 @@ export interface ChangeResult extends CommandResult {
   /** The Regions that have their old password again, because their stage failed. */
   readonly undone: readonly RegionName[]
   readonly status: Status
-  /**
-   * Returns the advice that `next` puts into words, for a caller that knows more, such as a
-   * failback. Only a change that has run has it. It's a method so that `--json` leaves it out.
-   */
-  advice?(): Advice | null
 }
