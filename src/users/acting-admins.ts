@@ -24,6 +24,7 @@ import { formatTarget, type Target } from '../hsm/api/target.js'
 import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
 import { requireAdmin } from '../hsm/users/listed-users.js'
 import type { ClonesContext } from './clones.js'
+import { confirmLockoutRisk } from './lockout-risk.js'
 
 /**
  * The flags of the `users` commands that override the admin of lockstep.yaml, or the admin's
@@ -174,8 +175,16 @@ export class ActingAdmins {
    * @param allowedTargets targets that have passed `requireCanChangeUsers`
    */
   async logIn(session: HsmSession, allowedTargets: readonly Target[]): Promise<void> {
+    const scope: AdminScope = {
+      ...this.#scope,
+      // The count of failed logins is read each time, since an admin may need several tries.
+      async beforeLogin(target, admin) {
+        const users = await session.listUsers(target)
+        await confirmLockoutRisk(scope.io, { target, users }, admin)
+      },
+    }
     for (const targets of groupByCluster(allowedTargets))
-      await logInAdmin(this.#scope, session, this.clusterOf(targets[0]), targets)
+      await logInAdmin(scope, session, this.clusterOf(targets[0]), targets)
   }
 
   /** Forgets the admins' passwords, so that a person can type them again after a typo. */

@@ -27,7 +27,6 @@ import { formatTarget, locationOf, type Target, type TargetId } from '../hsm/api
 import { serverIdOf } from '../hsm/client-config/host-config.js'
 import { ActingAdmins, type AdminOptions } from './acting-admins.js'
 import type { ClonesContext } from './clones.js'
-import { guardAgainstLockout } from './lockout-risk.js'
 
 /** The plan of a change to one user, which the operator is shown and asked to confirm. */
 export interface UserPlan {
@@ -145,7 +144,6 @@ export async function changeUser(
       // Plan again, because the confirmation and the password prompts may have taken hours.
       const latest = await planChange(sessions, admins)
       requireSamePlan(clones, plan, latest.plan)
-      guardAgainstLockout(io, latest.session)
       await admins.logIn(latest.session, targets)
       return latest.session
     })

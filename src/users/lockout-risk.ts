@@ -5,7 +5,7 @@
 import { LockstepError } from '../core/errors/errors.js'
 import { confirmInteractively, type Io } from '../core/io/io.js'
 import { findUser, type HsmUserRef } from '../core/model/hsm-user.js'
-import type { HsmSession, UserListing } from '../hsm/api/hsm-client.js'
+import type { UserListing } from '../hsm/api/hsm-client.js'
 import { formatTarget } from '../hsm/api/target.js'
 import { mayLockAtNextFailure } from '../hsm/users/listed-users.js'
 
@@ -26,16 +26,4 @@ export async function confirmLockoutRisk(
     `one ${risk}, so lockstep didn't log in`,
     'If you are sure of the password, answer yes in a terminal.',
   )
-}
-
-/**
- * Wraps a session's `login`, so that it calls `confirmLockoutRisk` first. It reads the count of
- * failed logins each time, since an admin may need several tries.
- */
-export function guardAgainstLockout(io: Io, session: HsmSession): void {
-  const login = session.login.bind(session)
-  session.login = async (target, user, password, options) => {
-    await confirmLockoutRisk(io, { target, users: await session.listUsers(target) }, user)
-    return login(target, user, password, options)
-  }
 }

@@ -125,12 +125,13 @@ function mayTryStored({ adminPasswords, retry }: AdminScope, cluster: AdminLogin
  * @returns null if all accepted
  */
 async function logInOnEach(
-  { io, adminPasswords }: AdminScope,
+  { io, adminPasswords, beforeLogin }: AdminScope,
   session: HsmSession,
   targets: readonly Target[],
   credential: AdminCredential,
 ): Promise<AdminRefusal | null> {
   for (const target of targets) {
+    await beforeLogin?.(target, credential.user)
     const failure = await logIn(io, session, target, credential)
     if (failure) {
       const refusal = { ...credential, ...failure }

@@ -2,6 +2,7 @@
 
 import type { Io } from '../../core/io/io.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
+import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import { Skip } from '../../core/model/skip.js'
 import type { Target } from '../../hsm/api/target.js'
 import { chooseUtility } from '../../hsm/client-config/installation.js'
@@ -18,6 +19,8 @@ export interface AdminScope extends CommandScope {
   readonly admins: FamilyContext | null
   /** Whether `--retry` allows one more try of a password that an earlier run saw refused. */
   readonly retry: boolean
+  /** Runs before each of the admin's logins, and can prevent it by throwing. */
+  beforeLogin?(target: Target, admin: HsmUserRef): Promise<void>
 }
 
 /** A cluster on which an admin logs in. It needn't belong to a family. */
