@@ -39,6 +39,7 @@ import {
   summarizeRegion,
   type TimedRegionHealth,
 } from './remaining-region.js'
+import { exceedsStartConsent } from './start-consent.js'
 import { chooseRegionsToStart, planStart, type StartPlan } from './start-plan.js'
 
 /** What `dr failover` was asked to do. `retry` and `takeOver` matter only for a repair. */
@@ -299,16 +300,14 @@ function works(health: TimedRegionHealth): boolean {
 }
 
 /**
- * The plan of a start has said that it sets the password. A person is asked again if that takes
- * more: creating a user, which a note says, taking over from a run, or stopping a Region whose
- * other cluster works.
+ * Applies the plan that sets the password on the started clusters. The person has agreed to that
+ * with the start, and is asked again only if it costs or risks more: see `exceedsStartConsent`. The
+ * same goes if it may stop a Region whose other cluster works.
  *
  * A failover gets here even if another run has taken over while it waited for its HSMs. With
  * `--yes`, it then takes over in turn, so only one failover should run at a time.
  */
 function applyAfterStart(plan: PlannedChange, mayStopWorking: boolean): Promise<ChangeResult> {
-  const { notes, takesOver } = plan.summary
-  return confirmAndApply(plan, {
-    isConfirmed: notes.length + takesOver.length === 0 && !mayStopWorking,
-  })
+  const isConfirmed = !mayStopWorking && !exceedsStartConsent(plan.summary)
+  return confirmAndApply(plan, { isConfirmed })
 }

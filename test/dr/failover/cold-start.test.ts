@@ -153,6 +153,38 @@ describe('dr failover --start', () => {
     expect(world.hsms.in(B).length).toBe(2)
   })
 
+  describe('if AWS replicates the secret to a Region outside the family', () => {
+    async function replicatedWorld(): Promise<World> {
+      const world = await rotatedWorld(COLD)
+      world.cloud.send(EU, 'ReplicateSecretToRegions', {
+        SecretId: world.secretOf(USER),
+        AddReplicaRegions: [{ Region: 'eu-north-1' }],
+      })
+      return world
+    }
+
+    test('asks only once if that secret has the password already', async () => {
+      const world = await replicatedWorld()
+      const { outcome } = await startFailover(world, { confirm: confirmOnlyStarts }).result()
+      expect(outcome).toBe('done')
+      expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(false)
+    })
+
+    test('asks again before it writes that secret', async () => {
+      const world = await replicatedWorld()
+      world.overwriteSecret(EU, FIRST_PASSWORD)
+      const noteTypes: string[] = []
+      await startFailover(world, {
+        confirm(plans, starts) {
+          noteTypes.push(...plans.flatMap(({ notes }) => notes.map(({ type }) => type)))
+          return confirmOnlyStarts(plans, starts)
+        },
+      }).result()
+      expect(noteTypes).toEqual(['outside-replicas'])
+      expect(world.calls.hsmWrites).toEqual([])
+    })
+  })
+
   test('asks again before it creates a user that the backup lacks', async () => {
     const world = await rotatedWorld(COLD)
     world.cloud.onHsmChanged = () => world.hsms.deleteUser(USER, B)

@@ -1,0 +1,39 @@
+import type { PlanSummary } from '../../rotation/model/change.js'
+import type { PlanNote } from '../../rotation/model/plan-note.js'
+
+/** The parts of a plan that can call for another question. */
+type PlanEffects = Pick<PlanSummary, 'notes' | 'takesOver' | 'stages'>
+
+/**
+ * Tells whether the plan that follows a cold start has a cost or risk beyond setting the password,
+ * which is all that the person has agreed to. A note that only informs doesn't count: the question
+ * would come about 15 minutes into the start, and keep the Region down until somebody sees it.
+ */
+export function exceedsStartConsent(plan: PlanEffects): boolean {
+  return plan.takesOver.length > 0 || plan.notes.some((note) => namesCostOrRisk(note, plan))
+}
+
+function namesCostOrRisk(note: PlanNote, { stages }: PlanEffects): boolean {
+  switch (note.type) {
+    case 'missing-user':
+    case 'skipped-hsm':
+    case 'needs-signatures':
+      return true
+    // The replicas change only if a secret is written. Usually it has the password already.
+    case 'outside-replicas':
+      return stages.flat().some(({ publishes }) => publishes.length > 0)
+    // The start's plan has said to keep these applications stopped, so a switch interrupts nothing.
+    case 'switches-user':
+      return false
+    // A failover has none of these. They're listed so that a new note needs a decision here.
+    case 'current-password-unknown':
+    case 'asks-for-current-password':
+    case 'undoes-rotation':
+    case 'already-rolled-back':
+    case 'nothing-to-resume':
+    case 'no-admin-rollback':
+    case 'finishes-admin-rotation':
+    case 'replaces-damaged-state':
+      return true
+  }
+}
