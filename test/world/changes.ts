@@ -1,6 +1,6 @@
 import { failoverKind } from '../../src/dr/failover/kind.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
-import { rehearsalKind, repairKind } from '../../src/rotation/kinds/repair.js'
+import { rehearsalKind, repairKind, resumeKind } from '../../src/rotation/kinds/repair.js'
 import { rollbackKind } from '../../src/rotation/kinds/rollback.js'
 import { type RotationOptions, rotationKind } from '../../src/rotation/kinds/rotate.js'
 import type { ChangeRequest, ChangeResult } from '../../src/rotation/model/change.js'
@@ -15,7 +15,7 @@ const KINDS = {
   rotate: rotationKind,
   repair: (options: ChangeOptions) =>
     options.restart ? rehearsalKind(options) : repairKind(options),
-  resume: () => repairKind(),
+  resume: resumeKind,
   rollback: rollbackKind,
   failover: () => failoverKind(),
 }
