@@ -57,8 +57,11 @@ function readImports(root) {
 function checkLayers({ from, to }) {
   const [importer, imported] = [from, to].map((path) => path.split('/').slice(0, 2).join('/'))
   if (!from.startsWith('src/') || importer === imported) return []
-  if (layerOf(importer) !== -1 && layerOf(importer) < layerOf(imported)) return []
-  return `${from} imports ${to}, but ${imported} isn't below ${importer}. Move the shared code down, or see LAYERS in scripts/check-imports.mjs.`
+  const stray = [importer, imported].find((folder) => layerOf(folder) === -1)
+  if (stray)
+    return `${from} imports ${to}, but ${stray} isn't in LAYERS in scripts/check-imports.mjs.`
+  if (layerOf(importer) < layerOf(imported)) return []
+  return `${from} imports ${to}, but ${imported} isn't below ${importer}. Move the shared code down.`
 }
 
 function layerOf(folder) {
@@ -73,6 +76,7 @@ function findCycles(imports) {
     if (from !== to) graph.set(from, (graph.get(from) ?? new Map()).set(to, edge))
   }
 
+  // This is a depth-first search. A folder that is already on the trail closes a cycle.
   const cycles = []
   const visited = new Set()
   function visit(folder, trail) {

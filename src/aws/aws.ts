@@ -25,7 +25,8 @@ export interface AwsScope extends Identity {
 
 /**
  * A run's access to AWS. Each method depends only on the Region of its `scope`, even for signing
- * in, so it works while other Regions are down.
+ * in, so it works while other Regions are down. A scope with `stsRegion` depends on that Region
+ * too.
  */
 export interface Aws {
   /** The lost Regions that haven't answered in time, and that this command no longer waits for. */
@@ -69,7 +70,7 @@ export interface Aws {
    *   milliseconds until they expire.
    * @throws {LockstepError} one of the `AWS_` codes. The earlier credentials then stay in use.
    */
-  renewCredentials(scope: AwsScope): Promise<number>
+  renewAwsCredentials(scope: AwsScope): Promise<number>
   /** Runs `work`. Until it ends, an interruption such as Ctrl-C doesn't abort slow requests. */
   uninterrupted<T>(work: () => Promise<T>): Promise<T>
 }
@@ -83,15 +84,15 @@ export function scopeKey({ region, profile, roleArn }: AwsScope): string {
  * Returns the caller's ARN, or `unknown` on any error. The ARN is only informational, and a private
  * network may have no route to STS.
  */
-export function findCaller(aws: Aws, scope: AwsScope): Promise<string> {
+export function fetchCallerOrUnknown(aws: Aws, scope: AwsScope): Promise<string> {
   return aws.fetchCallerArn(scope).catch(() => 'unknown')
 }
 
 /**
  * Returns the ARN of the person or job that assumes the scope's role, or `unknown` on any error.
  */
-export function findCallerBehindRole(aws: Aws, scope: AwsScope): Promise<string> {
-  return findCaller(aws, { ...scope, roleArn: undefined })
+export function fetchCallerBehindRole(aws: Aws, scope: AwsScope): Promise<string> {
+  return fetchCallerOrUnknown(aws, { ...scope, roleArn: undefined })
 }
 
 /** Returns each scope's caller and, if the scope has a role, the person or job that assumes it. */
@@ -102,8 +103,8 @@ export function findCallers(
   return Promise.all(
     scopes.map(async (scope) => {
       const [arn, behindRole] = await Promise.all([
-        findCaller(aws, scope),
-        scope.roleArn === undefined ? null : findCallerBehindRole(aws, scope),
+        fetchCallerOrUnknown(aws, scope),
+        scope.roleArn === undefined ? null : fetchCallerBehindRole(aws, scope),
       ])
       return { arn, behindRole }
     }),
@@ -113,8 +114,8 @@ export function findCallers(
 /**
  * Returns who acts, for the history: the caller's ARN, followed by the role that it has assumed.
  */
-export async function describeCaller(aws: Aws, scope: AwsScope): Promise<string> {
-  const caller = await findCallerBehindRole(aws, scope)
+export async function fetchCallerLabel(aws: Aws, scope: AwsScope): Promise<string> {
+  const caller = await fetchCallerBehindRole(aws, scope)
   return scope.roleArn === undefined ? caller : `${caller} as ${scope.roleArn}`
 }
 

@@ -141,8 +141,8 @@ class SdkAws implements Aws {
     return this.#signIn.variablesForHook(scope)
   }
 
-  renewCredentials(scope: AwsScope): Promise<number> {
-    return this.#signIn.renewCredentials(scope)
+  renewAwsCredentials(scope: AwsScope): Promise<number> {
+    return this.#signIn.renewAwsCredentials(scope)
   }
 
   /** Signs in, and returns the constructor options for an SDK client, with its credentials. */

@@ -5,9 +5,9 @@ import {
   PutSecretValueCommand,
   type SecretsManagerClient,
 } from '@aws-sdk/client-secrets-manager'
-import type { LockstepCommand } from '../core/errors/command.js'
-import { ExternalCommand } from '../core/errors/command.js'
 import { LockstepError } from '../core/errors/errors.js'
+import type { LockstepCommand } from '../core/steps/command.js'
+import { ExternalCommand } from '../core/steps/command.js'
 import { formatList, shellQuote } from '../core/text/format.js'
 import { encodingsOf, Redactor } from '../core/text/redactor.js'
 import { Secret } from '../core/text/secret.js'

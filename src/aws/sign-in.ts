@@ -1,11 +1,11 @@
 import type { AssumeRoleRequest, ServiceInputTypes, ServiceOutputTypes } from '@aws-sdk/client-sts'
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
 import pLimit from 'p-limit'
-import { ExternalCommand } from '../core/errors/command.js'
 import { catchExpected, hasCode, LockstepError, Message, Quotation } from '../core/errors/errors.js'
 import type { Io } from '../core/io/io.js'
+import { ExternalCommand } from '../core/steps/command.js'
 import { isSessionOf, parseArn } from './arn.js'
-import { type Aws, type AwsScope, findCaller, type Identity } from './aws.js'
+import { type Aws, type AwsScope, fetchCallerOrUnknown, type Identity } from './aws.js'
 import type { AwsConnections } from './connections.js'
 import {
   awsError,
@@ -25,7 +25,7 @@ const RENEW_BEFORE_MS = 60_000
  */
 const RENEW_FOR_HOOKS_BEFORE_MS = 30 * 60_000
 /**
- * How long an MFA code counts as recent, so that `renewCredentials` doesn't sign in again. A second
+ * How long an MFA code counts as recent, so that `renewAwsCredentials` doesn't sign in again. A second
  * sign-in would gain nothing that soon, and AWS refuses a repeated code.
  */
 const MFA_IS_RECENT_MS = 5 * 60_000
@@ -70,8 +70,8 @@ interface PendingSignIn {
 export class SignIn {
   readonly #sessions = new Map<string, PendingSignIn>()
   /**
-   * Queues MFA prompts. Two profiles may need a code at once, but a terminal can show only one
-   * prompt at a time.
+   * Queues MFA prompts. Two profiles may need a code at the same time, but a terminal can show only
+   * one prompt at a time.
    */
   readonly #enqueuePrompt = pLimit(1)
   /** When each profile last asked for an MFA code, in milliseconds since 1970. */
@@ -118,7 +118,8 @@ export class SignIn {
     const needsMfa = !scope.roleArn && this.#mfaTimes.has(profileName(scope))
     // Renew before each hook, because an earlier hook of the stage may have taken a long time.
     const canSignIn =
-      !needsMfa && !((await catchExpected(this.renewCredentials(scope))) instanceof LockstepError)
+      !needsMfa &&
+      !((await catchExpected(this.renewAwsCredentials(scope))) instanceof LockstepError)
     const credentials = await this.credentialsFor(scope)
     // Some profiles only ever give short-lived credentials. Pass on the profile itself then, so
     // that the hook can renew them. That fails with `credential_source = Environment`, because we
@@ -138,10 +139,10 @@ export class SignIn {
   }
 
   /**
-   * Signs in again if the credentials expire too soon for a hook. See `Aws.renewCredentials` for
+   * Signs in again if the credentials expire too soon for a hook. See `Aws.renewAwsCredentials` for
    * the result.
    */
-  async renewCredentials(scope: AwsScope): Promise<number> {
+  async renewAwsCredentials(scope: AwsScope): Promise<number> {
     const oldCredentials = await this.credentialsFor(scope)
     if (!expiresWithin(RENEW_FOR_HOOKS_BEFORE_MS, oldCredentials)) return Infinity
     const mfaTime = this.#mfaTimes.get(profileName(scope)) ?? 0
@@ -189,7 +190,7 @@ export class SignIn {
     const { fromTemporaryCredentials } = await import('@aws-sdk/credential-providers')
     const baseScope = { ...scope, region: scope.stsRegion ?? scope.region, roleArn: undefined }
     const masterCredentials = await this.credentialsFor(baseScope)
-    const caller = await findCaller(this.aws, baseScope)
+    const caller = await fetchCallerOrUnknown(this.aws, baseScope)
     // If the caller already has this role, don't assume it again: a role can't assume itself unless
     // its trust policy allows that. Only a new sign-in can then renew the credentials.
     if (isSessionOf(roleArn, caller)) {

@@ -43,7 +43,7 @@ async function findRestorePoint(
   const isCold = !cluster?.hsms.length
   const scope =
     members.find(({ clusterId }) => clusterId === cluster?.clusterId) ?? family.scopeOf(name)
-  const backups = await findings.tryOrAdd(
+  const backups = await findings.catchAsFinding(
     () => describeBackups(family.aws, scope),
     isCold ? 'unknown' : 'note',
   )

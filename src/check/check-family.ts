@@ -12,14 +12,14 @@ import {
   throwIfInterrupted,
   withoutErrors,
 } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
-import { followedBy } from '../core/errors/step.js'
 import type { ClusterId, RegionName } from '../core/ids.js'
 import { rerunCommand } from '../core/io/io.js'
 import { requireClones } from '../core/model/clones.js'
 import { formatCluster, requireDistinctAddresses } from '../core/model/cluster.js'
 import { formatUser, sameUser } from '../core/model/hsm-user.js'
 import { Skip } from '../core/model/skip.js'
+import type { Step } from '../core/steps/step.js'
+import { followedBy } from '../core/steps/step.js'
 import { formatDay, formatList } from '../core/text/format.js'
 import { discoverClusters, formatRegionFailures } from '../discovery/discover.js'
 import type { Families } from '../family/context/families.js'
@@ -227,7 +227,7 @@ export async function checkFamily(
 interface CheckResults extends FamilySnapshot {
   readonly checked: readonly RegionHealth[]
   /** The findings that concern no single Region. */
-  readonly familyFindings: Pick<Findings, 'all' | 'needs'>
+  readonly familyFindings: Pick<Findings, 'all' | 'requiredChanges'>
   readonly status: Status
   readonly restorePoints: readonly RestorePoint[]
 }
@@ -249,8 +249,8 @@ async function runChecks(
   const answers = allAnswers.filter(({ name }) => !skip.lost.includes(name))
   throwIfInterrupted(io.signal)
   const clusters = withoutErrors(answers.map((answer) => answer.clusters)).flat()
-  await familyFindings.tryOrAdd(() => requireClones(clusters))
-  await familyFindings.tryOrAdd(() => requireDistinctAddresses(clusters))
+  await familyFindings.catchAsFinding(() => requireClones(clusters))
+  await familyFindings.catchAsFinding(() => requireDistinctAddresses(clusters))
   const checked = await settleAll(
     answers.map(({ name, clusters: listed }) =>
       checkRegion(family, name, { ...options, skip, listed, peers: clusters }),
@@ -272,7 +272,9 @@ async function runChecks(
   const [restorePoints] = await Promise.all([
     settleAll(checked.map(checkBackups)),
     settleAll(checked.map((health) => checkSecrets(health, [...regions.values()]))),
-    familyFindings.tryOrAdd(() => checkUnlistedClones(family, reachableRegions, familyFindings)),
+    familyFindings.catchAsFinding(() =>
+      checkUnlistedClones(family, reachableRegions, familyFindings),
+    ),
   ])
   throwIfInterrupted(io.signal)
   checkKeys(family, checked)
@@ -316,15 +318,18 @@ function stepAfterCheck(
   { allRegions, skip, checked, familyFindings }: CheckResults,
   findings: readonly Finding[],
 ): Step | null {
-  const uncured = needingManualFix(findings)
-  const [first, blocker] = [uncured[0], uncured.find(blocksChanges)]
+  const manualFindings = needingManualFix(findings)
+  const [first, blocker] = [manualFindings[0], manualFindings.find(blocksChanges)]
   const checkAgainStep = {
     instruction: 'When you have fixed that, check again:',
-    command: rerunCommand(family.io) ?? family.command('check', { skip: skip.names }),
+    command: rerunCommand(family.io) ?? family.command('check', { skip: skip.flagValues }),
   }
   return nextStep(family, allRegions, skip, {
-    seen: observationsOfChecks(checked),
-    needs: [...checked.flatMap((health) => health.findings.needs), ...familyFindings.needs],
+    observations: observationsOfChecks(checked),
+    requiredChanges: [
+      ...checked.flatMap((health) => health.findings.requiredChanges),
+      ...familyFindings.requiredChanges,
+    ],
     blockerRemedy: blocker ? followedBy(blocker.remedy, checkAgainStep) : null,
     otherRemedy: first ? followedBy(first.remedy, checkAgainStep) : null,
   })
@@ -342,9 +347,9 @@ async function checkUnlistedClones(
   const { members, regions, searchRegions } = family.settings
   const memberIds = new Set<string | null>(members.map(({ clusterId }) => clusterId))
   const { groups, unseenOrigins, failures } = await discoverClusters(family.aws, {
-    from: [...members, ...reachableRegions.map((region) => family.scopeOf(region))],
+    scopes: [...members, ...reachableRegions.map((region) => family.scopeOf(region))],
     regions: searchRegions,
-    without: regions.filter((region) => !reachableRegions.includes(region)),
+    excludedRegions: regions.filter((region) => !reachableRegions.includes(region)),
   })
   const relatedGroups = groups.filter(({ clusters }) =>
     clusters.some(({ clusterId }) => memberIds.has(clusterId)),
@@ -453,13 +458,14 @@ function checkCoverage(
   skip: Skip,
   findings: Findings,
 ): void {
-  if (skip.names.length > 0) findings.note('NOT_CHECKED', `you skipped ${formatList(skip.names)}`)
+  if (skip.flagValues.length > 0)
+    findings.note('NOT_CHECKED', `you skipped ${formatList(skip.flagValues)}`)
   if (checked.every(({ hsmCount }) => hsmCount === 0))
     findings.add(
       'unknown',
       'NOT_CHECKED',
       'no login was tried, because only cold Regions are left',
-      skip.names.length > 0
+      skip.flagValues.length > 0
         ? {
             instruction: 'Check the other Regions too:',
             command: family.command('check'),

@@ -1,7 +1,7 @@
 import { LockstepError, Message } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
-import { describeSingleHsm } from '../core/model/active.js'
 import type { Cluster } from '../core/model/cluster.js'
+import { describeSingleHsm } from '../core/model/cluster-health.js'
 import type { Credential } from '../core/model/password.js'
 import { Skip } from '../core/model/skip.js'
 import { formatMinute, pluralize } from '../core/text/format.js'
@@ -62,8 +62,8 @@ export async function checkRegion(
   // password that was just read. But that rotation has also written a newer state, so this check's
   // attempt to record the refusal fails, and no false refusal is stored.
   if (stateError) findings.addError(stateError)
-  const state = stateError ? null : await findings.tryOrAdd(() => family.states.read(name))
-  const secrets = await findings.tryOrAdd(() => readSecrets(family, name))
+  const state = stateError ? null : await findings.catchAsFinding(() => family.states.read(name))
+  const secrets = await findings.catchAsFinding(() => readSecrets(family, name))
   if (state && secrets) health.region = { name, clusters: listed, state, secrets }
 
   const changing = state?.document.changing
@@ -72,8 +72,8 @@ export async function checkRegion(
 
   const published = health.region ? publishedCredentials(family.settings, health.region) : []
   if (health.region) reportMissingPasswords(health, published)
-  const isWritable = (await findings.tryOrAdd(() => state?.requireWritable())) !== null
-  await findings.tryOrAdd(async () => {
+  const isWritable = (await findings.catchAsFinding(() => state?.requireWritable())) !== null
+  await findings.catchAsFinding(async () => {
     // A failover checks each Region alone, so Regions with different HSM types may choose different
     // utilities. Such a family needs the `utility` setting.
     const client = await family.openClient(request.peers ?? listed)

@@ -97,12 +97,13 @@ async function clustersToTry({ health, sessions }: LoginContext): Promise<Active
     const message = `you have skipped every HSM of ${formatCluster(skipped)}`
     throw new LockstepError('USAGE', message, {
       instruction: 'Check its HSMs too:',
-      command: health.family.command('check', { skip: skip.named }),
+      command: health.family.command('check', { skip: skip.explicitRegions }),
     })
   }
   const active = activeClusters(members, clusters, sessions.client.utility, skip)
   const isChangeable =
-    (await health.findings.tryOrAdd(() => requireChangeable(members, clusters, skip))) !== null
+    (await health.findings.catchAsFinding(() => requireChangeable(members, clusters, skip))) !==
+    null
   // If a cluster that should be running has no HSM to try, try none. Logins on the other clusters
   // wouldn't prove that the Region works.
   return isChangeable || active.length === clusters.length ? active : []
@@ -115,7 +116,7 @@ async function clustersToTry({ health, sessions }: LoginContext): Promise<Active
 async function tryCluster(context: LoginContext, cluster: GuardedCluster): Promise<boolean | null> {
   const { findings } = context.health
   const { adminLogin } = context.options
-  const verdict = await findings.tryOrAdd(() =>
+  const verdict = await findings.catchAsFinding(() =>
     tryLogins(context, cluster).catch((error) => {
       throw withSkipRemedy(context.health, cluster, error)
     }),
@@ -157,7 +158,7 @@ function withSkipRemedy(
     return error
   }
   const purpose = "See whether the cluster's other HSMs work"
-  return error.withRemedy(rerunStep(health.family.io, purpose, { skip: hsmIds }))
+  return error.appendRemedy(rerunStep(health.family.io, purpose, { skip: hsmIds }))
 }
 
 /**
@@ -294,7 +295,7 @@ async function checkAdmin(context: LoginContext, cluster: GuardedCluster): Promi
       command: family.command('check', {
         'admin-login': true,
         retry: true,
-        skip: health.skip.names,
+        skip: health.skip.flagValues,
       }),
     })
   }
@@ -310,8 +311,8 @@ async function checkRotatedAdmin(
   cluster: GuardedCluster,
   credential: Credential,
 ): Promise<void> {
-  if (family.admins === null) return
-  const { document } = await family.admins.states.read(cluster.region)
+  if (family.adminContext === null) return
+  const { document } = await family.adminContext.states.read(cluster.region)
   const desired = desiredGeneration(document)
   const where = formatCluster(cluster)
   const remedy = { needs: 'admin-rotation' } as const

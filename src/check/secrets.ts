@@ -23,14 +23,14 @@ export async function checkSecrets(
   for (const published of health.region?.secrets ?? []) {
     const error = published.findSetupError(family.settings, regions)
     if (error) findings.addError(error)
-    await findings.tryOrAdd(() => published.requireNoLeftovers(), 'note')
+    await findings.catchAsFinding(() => published.requireNoLeftovers(), 'note')
     const replicas = published.outsideReplicas(family.settings)
     if (replicas) findings.note('NOT_CHECKED', describeOutsideReplicas(replicas))
   }
 
   for (const scope of settingsIn(family.settings, name))
-    await findings.tryOrAdd(() => checkAdminSecret(health, scope, scope.adminPassword))
-  await findings.tryOrAdd(() => checkAdminState(health))
+    await findings.catchAsFinding(() => checkAdminSecret(health, scope, scope.adminPassword))
+  await findings.catchAsFinding(() => checkAdminState(health))
 }
 
 /**

@@ -1,13 +1,13 @@
 import { Command, type Interfaces } from '@oclif/core'
 import type { AwsScope } from '../aws/aws.js'
 import { openAws } from '../aws/open-aws.js'
-import type { CommandName, FlagValues } from '../core/errors/command.js'
-import { commandsAsText } from '../core/errors/command.js'
 import { EXIT, exitCodeOf, hasCode } from '../core/errors/errors.js'
-import { mapGlobalFlags } from '../core/errors/global-flags.js'
 import type { RerunResult } from '../core/io/io.js'
 import { Skip } from '../core/model/skip.js'
 import { writeFileAtomically } from '../core/os/files.js'
+import type { CommandName, FlagValues } from '../core/steps/command.js'
+import { commandsAsText } from '../core/steps/command.js'
+import { mapGlobalFlags } from '../core/steps/global-flags.js'
 import { formatList } from '../core/text/format.js'
 import { formatJson, printableLines } from '../core/text/printable.js'
 import type { ResultSummary } from '../family/results/command-result.js'
@@ -75,7 +75,8 @@ export abstract class BaseCommand extends Command {
   /** The Regions and HSMs of all `--skip` flags. Set by `parse`. */
   protected skip = Skip.NOTHING
   /**
-   * The Regions in which the command acts, with their roles, for the warning about `--role-name`.
+   * The Regions in which the command acts, with their roles, for the warning about `--role-name`. A
+   * subclass sets this once it knows its families or clusters.
    */
   protected scopes: readonly Pick<AwsScope, 'region' | 'roleArn'>[] = []
   /** What the operator reads after Ctrl-C, once a change has begun. */

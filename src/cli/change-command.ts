@@ -71,12 +71,12 @@ export abstract class ChangeCommand extends FamilyCommand {
         'USAGE',
         'the settings have several families',
         `Name one of these: ${file.names.join(', ')}.`,
-      ).withRemedy(rerunStep(this.io, 'Or take them all', { all: true }))
-    const recorded = this.#recorder ? { all, reason, out } : undefined
+      ).appendRemedy(rerunStep(this.io, 'Or take them all', { all: true }))
+    const incidentFlags = this.#recorder ? { all, reason, out } : undefined
     const families = await this.openFamilies(
       all ? file.names : [file.family(name).name],
       (familyName) => ({
-        recorded,
+        incidentFlags,
         adminPasswords: all ? adminPasswordsFor(file, familyName, adminPasswords) : adminPasswords,
       }),
       lost,

@@ -1,6 +1,6 @@
-import { envVariableOf, mapGlobalFlags } from '../core/errors/global-flags.js'
 import type { RegionName } from '../core/ids.js'
 import type { Io } from '../core/io/io.js'
+import { envVariableOf, mapGlobalFlags } from '../core/steps/global-flags.js'
 import { Families } from '../family/context/families.js'
 import { type FamilyContext, type OpenFamilyOptions, openFamily } from '../family/context/family.js'
 import { localSettingsOf } from '../family/settings/settings.js'

@@ -5,10 +5,10 @@
 import { Args, Flags, type Interfaces } from '@oclif/core'
 import * as z from 'zod'
 import { LockstepError } from '../core/errors/errors.js'
-import { mapGlobalFlags } from '../core/errors/global-flags.js'
 import { isRegionName, type RegionName } from '../core/ids.js'
 import { type ClusterRef, parseClusterRef } from '../core/model/cluster.js'
 import { Skip } from '../core/model/skip.js'
+import { mapGlobalFlags } from '../core/steps/global-flags.js'
 import type { UserPasswordFlag } from '../family/context/given-passwords.js'
 import {
   type AdminPasswordFlag,

@@ -182,7 +182,7 @@ export class Recorder {
     const facts = {
       command: name,
       reason: flags.reason ?? null,
-      skipped: skip.names,
+      skipped: skip.flagValues,
       // Despite its type, a boolean flag that wasn't given is undefined.
       dryRun: flags['dry-run'] ?? false,
       host: hostname(),

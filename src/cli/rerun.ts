@@ -1,8 +1,8 @@
 // Rebuilds the running command from its command line, so that a step can suggest it again.
 
 import type { Interfaces } from '@oclif/core'
-import { type CommandName, type FlagValues, LockstepCommand } from '../core/errors/command.js'
 import type { RerunResult } from '../core/io/io.js'
+import { type CommandName, type FlagValues, LockstepCommand } from '../core/steps/command.js'
 
 /** How a command was started. */
 interface Invocation {
@@ -25,8 +25,9 @@ export function buildRerun(
   { name, declaredFlags, argv, tokens }: Invocation,
   added: FlagValues,
 ): RerunResult {
-  if (Object.keys(added).some((flag) => !(flag in declaredFlags))) return { type: 'rejected' }
-  if (argv.some((word) => MAY_CONTAIN_PASSWORD.test(word))) return { type: 'hidden' }
+  if (Object.keys(added).some((flag) => !(flag in declaredFlags)))
+    return { type: 'flag-not-allowed' }
+  if (argv.some((word) => MAY_CONTAIN_PASSWORD.test(word))) return { type: 'unsafe-to-print' }
 
   const args: string[] = []
   const flags: Record<string, string[] | true> = {}
@@ -40,10 +41,11 @@ export function buildRerun(
   }
 
   // Pasting one --retry after another would lock the user, so no step repeats that flag.
-  if (added['retry'] && flags['retry']) return { type: 'rejected' }
+  if (added['retry'] && flags['retry']) return { type: 'flag-not-allowed' }
   delete flags['retry']
   delete flags['yes']
-  // `formatCommand` adds this global flag again, except after a check, whose role can't write.
+  // Drop `--role-name`. `formatCommand` adds it back, except after `check`, whose role is read-only
+  // and couldn't make a change.
   delete flags['role-name']
   for (const [flag, value] of Object.entries(added)) {
     if (value) addFlag(flag, value)

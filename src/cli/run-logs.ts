@@ -1,8 +1,8 @@
 import { closeSync, constants, openSync, writeFileSync } from 'node:fs'
-import { commandsAsText } from '../core/errors/command.js'
 import { EXIT } from '../core/errors/errors.js'
 import type { Io } from '../core/io/io.js'
 import { fileError, requireReplaceable } from '../core/os/files.js'
+import { commandsAsText } from '../core/steps/command.js'
 import { Transcript } from '../hsm/api/transcript.js'
 import type { TerminalIo } from './terminal/terminal-io.js'
 

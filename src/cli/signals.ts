@@ -1,7 +1,7 @@
 // What a command does at Ctrl-C and at other signals.
 
-import { LockstepCommand } from '../core/errors/command.js'
 import { EXIT } from '../core/errors/errors.js'
+import { LockstepCommand } from '../core/steps/command.js'
 import type { Block } from './render/blocks.js'
 import type { TerminalIo } from './terminal/terminal-io.js'
 

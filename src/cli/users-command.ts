@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core'
-import { findCallerBehindRole } from '../aws/aws.js'
+import { fetchCallerBehindRole } from '../aws/aws.js'
 import { LockstepError } from '../core/errors/errors.js'
 import { type HsmUserRef, parseUserRef } from '../core/model/hsm-user.js'
 import {
@@ -106,7 +106,7 @@ export abstract class UsersCommand extends ClustersCommand {
     )
     await this.showResults([result], screen)
     if (changed && family?.settings.notify) {
-      const caller = await findCallerBehindRole(this.aws, family.scopeOf(clusters[0].region))
+      const caller = await fetchCallerBehindRole(this.aws, family.scopeOf(clusters[0].region))
       const lines = [`Run by ${caller}`, ...screen]
       this.outbox.send({ outcome, code: error?.code ?? null, lines })
     }

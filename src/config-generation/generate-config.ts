@@ -1,10 +1,7 @@
 // Generates a merged client config, which lists the HSMs of all of a family's clones, and the
 // warnings that go with it.
 import { resolve } from 'node:path'
-import { ExternalCommand } from '../core/errors/command.js'
-import type { Step } from '../core/errors/step.js'
 import type { ClusterId } from '../core/ids.js'
-import { requireActive } from '../core/model/active.js'
 import {
   activeHsms,
   type Cluster,
@@ -14,8 +11,11 @@ import {
   otherClustersAt,
   requireDistinctAddresses,
 } from '../core/model/cluster.js'
+import { requireActive } from '../core/model/cluster-health.js'
 import type { Skip } from '../core/model/skip.js'
 import type { UtilityName } from '../core/model/utility.js'
+import { ExternalCommand } from '../core/steps/command.js'
+import type { Step } from '../core/steps/step.js'
 import { shellQuote } from '../core/text/format.js'
 import { chooseAddresses, hostnameOf, isHostname } from '../hsm/client-config/addresses.js'
 import {

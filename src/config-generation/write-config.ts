@@ -2,13 +2,13 @@ import { constants, existsSync } from 'node:fs'
 import { copyFile } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
-import { ExternalCommand } from '../core/errors/command.js'
 import { type Message, throwIfInterrupted } from '../core/errors/errors.js'
-import { describeSingleHsm } from '../core/model/active.js'
 import { formatCluster } from '../core/model/cluster.js'
+import { describeSingleHsm } from '../core/model/cluster-health.js'
 import { Skip } from '../core/model/skip.js'
 import type { UtilityName } from '../core/model/utility.js'
 import { fileError, readText, requireReplaceable, writeFileAtomically } from '../core/os/files.js'
+import { ExternalCommand } from '../core/steps/command.js'
 import { shellQuote } from '../core/text/format.js'
 import { printable } from '../core/text/printable.js'
 import { type ClusterSelector, chooseClusters } from '../discovery/choose-clusters.js'
@@ -120,7 +120,7 @@ async function generateForRequest(
   const warnings = [
     ...cold.map((cluster) => `${formatCluster(cluster)} has no HSMs, so it isn't in the config.`),
     ...clusters.flatMap((cluster) => describeSingleHsm(cluster) ?? []),
-    ...skip.names.map(
+    ...skip.flagValues.map(
       (name) => `${name} is skipped, so changes made with this config may miss it.`,
     ),
     ...generated.warnings,
@@ -137,7 +137,7 @@ async function backUp(path: string): Promise<string> {
   let backup = `${path}.bak`
   for (let number = 2; existsSync(backup); number += 1) backup = `${path}.${number}.bak`
   await copyFile(path, backup, constants.COPYFILE_EXCL).catch((error) => {
-    throw fileError(error, 'back up', path).withRemedy({
+    throw fileError(error, 'back up', path).appendRemedy({
       instruction: `If only root can write to that folder, use --base ${shellQuote(path)} --out merged.cfg instead. Then install the new file:`,
       command: ExternalCommand.of(`sudo cp --backup=numbered merged.cfg ${shellQuote(path)}`),
     })

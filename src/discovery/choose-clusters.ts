@@ -1,7 +1,6 @@
 // Decides which clusters a command works on: those of a family, or those found from `--cluster`.
 
 import type { Aws } from '../aws/aws.js'
-import { LockstepCommand } from '../core/errors/command.js'
 import { catchExpected, LockstepError, Message, settleAll } from '../core/errors/errors.js'
 import type { ClusterId, RegionName } from '../core/ids.js'
 import type { Io } from '../core/io/io.js'
@@ -14,6 +13,7 @@ import {
   isCold,
 } from '../core/model/cluster.js'
 import { Skip } from '../core/model/skip.js'
+import { LockstepCommand } from '../core/steps/command.js'
 import { pluralize } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { ClusterSettings } from '../family/settings/settings.js'
@@ -116,7 +116,7 @@ async function listRegion(family: FamilyContext, region: RegionName): Promise<re
   const clusters = await catchExpected(family.listClusters(region))
   if (!(clusters instanceof LockstepError)) return clusters
   if (clusters.code !== 'AWS_UNREACHABLE') throw clusters
-  throw clusters.withRemedy(
+  throw clusters.appendRemedy(
     `To go on without that Region, add --skip ${region}, or for a sync, name the other clusters with --cluster.`,
   )
 }
@@ -132,7 +132,7 @@ async function findBySelector(selector: ClusterSelector, skip: Skip): Promise<Fo
     profiles: selector.profiles,
     refs,
     regions,
-    without: skip.regions,
+    excludedRegions: skip.regions,
   })
   const namedClusters = [...new Set(refs.map((ref) => requireCluster(discovery, ref)))]
   if (isExact) return { clones: namedClusters, listed: discovery.clusters }

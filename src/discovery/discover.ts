@@ -3,7 +3,6 @@ import { type Backup, describeBackups, describeClusters } from '../aws/cloudhsm.
 import { mayBeDisabledRegion } from '../aws/errors.js'
 import { CLOUDHSM_REGIONS, regionsInPartition, resolveDefaultScope } from '../aws/regions.js'
 import { distinctBy, groupBy } from '../core/collections.js'
-import { LockstepCommand } from '../core/errors/command.js'
 import { catchExpected, hasCode, LockstepError, type Message } from '../core/errors/errors.js'
 import type { ClusterId, RegionName } from '../core/ids.js'
 import {
@@ -12,6 +11,7 @@ import {
   formatCluster,
   formatClusterRef,
 } from '../core/model/cluster.js'
+import { LockstepCommand } from '../core/steps/command.js'
 import { closestMatches, formatList } from '../core/text/format.js'
 import { type CloneGroup, findSourceBackup, groupClones } from './lineage.js'
 
@@ -21,11 +21,11 @@ interface SearchOptions {
    * The identities to search with. Each identity signs in at the Region of its first scope. The
    * Regions of all these scopes are searched even if `regions` doesn't name them.
    */
-  readonly from: readonly AwsScope[]
-  /** The Regions to search in place of all enabled Regions. */
+  readonly scopes: readonly AwsScope[]
+  /** The Regions to search besides those of `scopes`. By default, these are all enabled Regions. */
   readonly regions?: readonly RegionName[] | undefined
   /** Regions not to search, because they are lost or skipped. */
-  readonly without?: readonly string[] | undefined
+  readonly excludedRegions?: readonly string[] | undefined
 }
 
 /** A Region whose clusters or backups couldn't be listed. */
@@ -91,9 +91,11 @@ const unreachableScopes = new WeakMap<Aws, Map<string, LockstepError>>()
  * @throws {LockstepError} `INTERRUPTED`
  */
 export async function discoverClusters(aws: Aws, search: SearchOptions): Promise<Discovery> {
-  const from = search.from.filter(({ region }) => !search.without?.includes(region))
-  const identities = groupBy(from, ({ profile, roleArn }) => `${profile} ${roleArn}`)
-  const searches = [...identities.values()].map((scopes) => searchAsIdentity(aws, scopes, search))
+  const scopes = search.scopes.filter(({ region }) => !search.excludedRegions?.includes(region))
+  const identities = groupBy(scopes, ({ profile, roleArn }) => `${profile} ${roleArn}`)
+  const searches = [...identities.values()].map((identityScopes) =>
+    searchAsIdentity(aws, identityScopes, search),
+  )
   const listings = (await Promise.all(searches)).flat()
   const failures = listings.flatMap(({ region, error }) => (error ? [{ region, error }] : []))
   for (const { error } of failures) if (error.code === 'INTERRUPTED') throw error
@@ -107,7 +109,7 @@ export async function discoverClusters(aws: Aws, search: SearchOptions): Promise
   const groups = groupClones(clusters, backups)
   const successfulListings = listings.filter((listing) => listing.clusters !== undefined)
   const searched = [...new Set(successfulListings.map(({ region }) => region))].sort()
-  const covered = [...searched, ...(search.without ?? [])]
+  const covered = [...searched, ...(search.excludedRegions ?? [])]
   const unseenOrigins = groups.flatMap((group) => findUnseenOrigins(group, backups, covered))
   return { clusters, groups, unseenOrigins, searched, failures }
 }
@@ -118,27 +120,29 @@ export async function discoverClusters(aws: Aws, search: SearchOptions): Promise
  */
 export async function searchProfiles(
   aws: Aws,
-  options: Omit<SearchOptions, 'from'> & {
+  options: Omit<SearchOptions, 'scopes'> & {
     readonly profiles?: readonly (string | undefined)[] | undefined
     readonly refs?: readonly ClusterRef[] | undefined
   },
 ): Promise<Discovery> {
-  const { profiles = [undefined], refs = [], regions, without } = options
-  const from: AwsScope[] = []
+  const { profiles = [undefined], refs = [], regions, excludedRegions } = options
+  const scopes: AwsScope[] = []
   for (const profile of profiles) {
     for (const ref of refs.length > 0 ? refs : [undefined]) {
       const scope = await resolveDefaultScope({ profile: ref?.profile ?? profile })
       // The identity signs in at this Region, so it must not be a skipped one.
       const choices = [ref?.region, ...(regions ?? regionsInPartition(scope.region))]
-      const region = choices.find((choice) => choice !== undefined && !without?.includes(choice))
-      from.push({ ...scope, region: region ?? scope.region })
+      const region = choices.find(
+        (choice) => choice !== undefined && !excludedRegions?.includes(choice),
+      )
+      scopes.push({ ...scope, region: region ?? scope.region })
     }
   }
-  const discovery = await discoverClusters(aws, { from, regions, without })
+  const discovery = await discoverClusters(aws, { scopes, regions, excludedRegions })
   const [failure] = discovery.failures
   if (failure === undefined || discovery.searched.length > 0) return discovery
   if (failure.error.code !== 'AWS_UNREACHABLE') throw failure.error
-  throw failure.error.withRemedy(
+  throw failure.error.appendRemedy(
     'Check that this host can reach AWS. If you set HTTPS_PROXY or AWS_ENDPOINT_URL, check those too.',
   )
 }
@@ -205,7 +209,7 @@ async function searchAsIdentity(
     return [{ region: home.region, error: enabledRegions }]
 
   const regions = [...new Set([...namedRegions, ...enabledRegions])].filter(
-    (region) => !search.without?.includes(region),
+    (region) => !search.excludedRegions?.includes(region),
   )
   // Assume the role in the home Region, since there may be no route to the STS of a Region that is
   // merely searched. No failover depends on these calls.

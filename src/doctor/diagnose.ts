@@ -3,7 +3,6 @@
 import type { Aws, AwsScope } from '../aws/aws.js'
 import { resolveDefaultScope } from '../aws/regions.js'
 import { distinctBy } from '../core/collections.js'
-import { LockstepCommand } from '../core/errors/command.js'
 import {
   catchExpected,
   hasCode,
@@ -11,14 +10,15 @@ import {
   throwIfInterrupted,
   withoutErrors,
 } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
 import type { Io } from '../core/io/io.js'
-import { requireActive } from '../core/model/active.js'
 import { activeHsms, type Cluster } from '../core/model/cluster.js'
+import { requireActive } from '../core/model/cluster-health.js'
 import { formatUser, summarizeUsers } from '../core/model/hsm-user.js'
 import { Skip } from '../core/model/skip.js'
 import { UTILITIES, type UtilityName } from '../core/model/utility.js'
+import { LockstepCommand } from '../core/steps/command.js'
+import type { Step } from '../core/steps/step.js'
 import { pluralize } from '../core/text/format.js'
 import { tryOrNull } from '../core/try-or-null.js'
 import type { Families } from '../family/context/families.js'
@@ -34,7 +34,7 @@ import {
   isUtilityInstalled,
   UNIVERSAL_UTILITY,
 } from '../hsm/client-config/installation.js'
-import { findUnreachable } from '../hsm/driver/routes.js'
+import { findUnreachable } from '../hsm/common/routes.js'
 import { openClient } from '../hsm/open-client.js'
 import { requireUserListed } from '../hsm/users/listed-users.js'
 import { type CheckMessage, type DoctorCheck, failedCheck, runCheck } from './doctor-check.js'

@@ -1,6 +1,6 @@
 import { catchExpected, type ErrorCode, LockstepError, Message } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
+import type { Step } from '../core/steps/step.js'
 
 /** The result of one of `doctor`'s checks. */
 export interface DoctorCheck {

@@ -2,7 +2,7 @@ import type { RegionName } from '../core/ids.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { type PublishedSecret, readSecret, secretsOf } from '../family/secrets/published-secret.js'
 import { parseSecretSource, readPassword } from '../family/settings/password-source.js'
-import { type LocalSettings, settingsIn } from '../family/settings/settings.js'
+import { type ClusterOrRegionSettings, settingsIn } from '../family/settings/settings.js'
 import { type CheckMessage, type DoctorCheck, runCheck } from './doctor-check.js'
 
 /** Checks a Region's state, its applications' secrets and the admin's password. */
@@ -12,7 +12,9 @@ export function diagnoseSecrets(family: FamilyContext, region: RegionName): Prom
     ...secretsOf(family, region).map((secret) =>
       runCheck('secret', region, readSecret(secret).then(checkSecret)),
     ),
-    ...(family.admins ? [runCheck('admin', region, checkState(family.admins, region))] : []),
+    ...(family.adminContext
+      ? [runCheck('admin', region, checkState(family.adminContext, region))]
+      : []),
     ...settingsIn(family.settings, region).map((scope) => {
       const isInRegion = scope.adminPassword.kind === 'secretsmanager'
       return runCheck('admin', isInRegion ? region : null, checkAdminPassword(family, scope))
@@ -45,7 +47,7 @@ function checkSecret(published: PublishedSecret): string {
 
 async function checkAdminPassword(
   family: FamilyContext,
-  scope: LocalSettings,
+  scope: ClusterOrRegionSettings,
 ): Promise<CheckMessage> {
   const { aws, io } = family
   const { admin: user, adminPassword: source } = scope

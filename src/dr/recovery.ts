@@ -4,7 +4,7 @@ import type { RegionName } from '../core/ids.js'
 import type { CommandResult } from '../family/results/command-result.js'
 import type { Findings } from '../family/results/findings.js'
 import type { FamilySettings } from '../family/settings/settings.js'
-import type { ChangingKind } from '../family/state/document.js'
+import type { UnfinishedChangeKind } from '../family/state/document.js'
 import type { ChangeResult } from '../rotation/model/change.js'
 
 /**
@@ -14,7 +14,7 @@ export interface RecoveryResult extends CommandResult {
   /** The Regions that the family has failed over from. Empty if it has lost none. */
   readonly lost: readonly RegionName[]
   /** The kind of change that the command has found unfinished, if any. */
-  readonly interrupted: ChangingKind | null
+  readonly interrupted: UnfinishedChangeKind | null
   /** The result of the change. Null if none was needed, or if `error` kept it from starting. */
   readonly change: ChangeResult | null
   /** The Regions that the run reports on. Empty if it ended before checking them. */

@@ -4,7 +4,6 @@ import { readFileSync } from 'node:fs'
 import Mustache from 'mustache'
 import { awsFlags } from '../aws/aws.js'
 import { distinctBy, groupBy } from '../core/collections.js'
-import { formatFlags } from '../core/errors/command.js'
 import {
   catchExpected,
   LockstepError,
@@ -12,11 +11,12 @@ import {
   throwIfInterrupted,
   withoutErrors,
 } from '../core/errors/errors.js'
-import type { GlobalFlags } from '../core/errors/global-flags.js'
 import type { RegionName } from '../core/ids.js'
 import { isoTime } from '../core/io/clock.js'
 import type { Cluster } from '../core/model/cluster.js'
 import { packagePath } from '../core/package-path.js'
+import { formatFlags } from '../core/steps/command.js'
+import type { GlobalFlags } from '../core/steps/global-flags.js'
 import { formatDay, formatList, shellQuote } from '../core/text/format.js'
 import { printable } from '../core/text/printable.js'
 import type { FamilyContext } from '../family/context/family.js'

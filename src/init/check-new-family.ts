@@ -16,7 +16,7 @@ import { requireUserListed } from '../hsm/users/listed-users.js'
 export async function requireOwnStates(family: FamilyContext): Promise<void> {
   const { regions } = family.settings
   await Promise.allSettled(regions.map((region) => family.listClusters(region)))
-  for (const owner of [family, family.admins]) {
+  for (const owner of [family, family.adminContext]) {
     if (owner === null || asksForPassphrase(owner.settings)) continue
     await Promise.all(
       regions.map((region) => catchExpected(owner.states.readEvenIfDamaged(region))),

@@ -1,11 +1,11 @@
 // The second half of `lockstep init`: creates a family's missing secrets. No other command does.
 
 import { accountOf } from '../aws/arn.js'
-import { findCaller } from '../aws/aws.js'
+import { fetchCallerOrUnknown } from '../aws/aws.js'
 import { type AwsSecret, MissingSecretError } from '../aws/secret.js'
 import { catchExpected, hasCode, LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
+import type { Step } from '../core/steps/step.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { requireOwnAccount } from '../family/regions/region.js'
 import { adminSecretsOf } from '../family/secrets/admin-secret.js'
@@ -109,7 +109,8 @@ async function findSecrets(family: FamilyContext, region: RegionName): Promise<F
       const found = await inspectSecret(secret)
       const mayBeWritten = found === 'missing' || (found === 'empty' && key === 'admin-password')
       const state = blocker && mayBeWritten ? blocker : found
-      const caller = state === 'missing' ? await findCaller(family.aws, secret.scope) : undefined
+      const caller =
+        state === 'missing' ? await fetchCallerOrUnknown(family.aws, secret.scope) : undefined
       const listed = { key, name: secret.name, region, account: accountOf(caller) }
       return { listed, secret, state }
     }),

@@ -17,8 +17,8 @@ import { adminScopeOf } from '../family/logins/admin-scope.js'
 import { activeClusters } from '../family/regions/targets.js'
 import { PROMPT_SOURCE, parseSecretSource } from '../family/settings/password-source.js'
 import {
+  type ClusterOrRegionSettings,
   type ClusterSettings,
-  type LocalSettings,
   localSettingsOf,
 } from '../family/settings/settings.js'
 import { readListings } from '../hsm/api/hsm-client.js'
@@ -81,7 +81,7 @@ export async function storeAdminPasswords(
 }
 
 /** Returns a map key that is equal for clusters whose admins have the same password. */
-function credentialKey({ admin, adminPassword }: LocalSettings): string {
+function credentialKey({ admin, adminPassword }: ClusterOrRegionSettings): string {
   return JSON.stringify([admin.name, adminPassword])
 }
 

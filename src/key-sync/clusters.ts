@@ -10,7 +10,7 @@ import type { Skip } from '../core/model/skip.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { LoginGuard } from '../family/logins/login-guard.js'
 import { nextStep } from '../family/next-step/next-step.js'
-import { readRegions } from '../family/regions/read-family.js'
+import { readRegionsWaitingForLost } from '../family/regions/read-family.js'
 import { publishedCredentials, type Region, type RegionsByName } from '../family/regions/region.js'
 import { type ActiveClusterWithState, changeableClusters } from '../family/regions/targets.js'
 import { watchForChange } from '../family/regions/watch.js'
@@ -58,7 +58,7 @@ export async function withKeySyncContext<T>(
   skip: Skip,
   work: (context: KeySyncContext) => Promise<T>,
 ): Promise<T> {
-  const allRegions = await readRegions(family, skip)
+  const allRegions = await readRegionsWaitingForLost(family, skip)
   const regions = names.map((name) => requireUsableRegion(family, allRegions, name, skip))
   const listedClusters = regions.flatMap(({ clusters }) => clusters)
   requireClones(listedClusters)
@@ -81,7 +81,7 @@ export async function withKeySyncContext<T>(
     return await work({ clusters, hasKeyCommands, guard, allRegions, requireStillNotInUse })
   } catch (error) {
     if (!(error instanceof LockstepError) || error.code !== 'LOGIN_REFUSED') throw error
-    throw error.withRemedy(nextStep(family, allRegions, skip))
+    throw error.appendRemedy(nextStep(family, allRegions, skip))
   } finally {
     await sessions.close()
   }
@@ -102,7 +102,7 @@ function requireUsableRegion(
   const damage = family.states.damageError(region.state)
   if (damage) throw damage
   const blocker = findConflictingChange(family, name, region.state.document)
-  if (blocker) throw blocker.withRemedy(nextStep(family, allRegions, skip))
+  if (blocker) throw blocker.appendRemedy(nextStep(family, allRegions, skip))
   return region
 }
 

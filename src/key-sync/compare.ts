@@ -1,11 +1,11 @@
 // Lists the keys of a sync's clusters, and finds those to copy or to share.
 
 import { catchExpected, LockstepError, settleAll } from '../core/errors/errors.js'
-import type { Remedy } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
 import { formatCluster } from '../core/model/cluster.js'
 import type { HsmUserRef } from '../core/model/hsm-user.js'
 import { sameName } from '../core/model/hsm-user.js'
+import type { Remedy } from '../core/steps/step.js'
 import { formatList } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { KeyGap, KeyListing, MissingKey, UnsharedKey } from '../family/keys/compare-keys.js'
@@ -46,7 +46,7 @@ export interface KeyComparison extends KeySyncScope {
   /** The keys to share, including those that must be copied first. */
   readonly unshared: readonly UnsharedKey[]
   /** A finding for each user whose keys couldn't be listed on a cluster, or one about CMU. */
-  readonly unlisted: Findings
+  readonly listingFailures: Findings
 }
 
 /**
@@ -58,7 +58,7 @@ export async function compareInScope(
   context: KeySyncContext,
   { from, to, yes, except }: KeySyncScope,
 ): Promise<KeyComparison> {
-  const unlisted = new Findings(null)
+  const listingFailures = new Findings(null)
   const emptyComparison = {
     from: [],
     to: [],
@@ -66,11 +66,11 @@ export async function compareInScope(
     gaps: [],
     missing: [],
     unshared: [],
-    unlisted,
+    listingFailures,
   }
   if (!context.hasKeyCommands) {
     if (context.clusters.length > 1)
-      unlisted.add(
+      listingFailures.add(
         'unknown',
         'NOT_CHECKED',
         'CMU has no commands for keys',
@@ -88,7 +88,7 @@ export async function compareInScope(
   // The sources come first, so that a gap's `from` is a source whenever a source has the key.
   const clusters = [...new Set([...sources, ...destinations])]
   const listingsByCluster = await settleAll(
-    clusters.map((cluster) => listKeys(settings, context, cluster, unlisted)),
+    clusters.map((cluster) => listKeys(settings, context, cluster, listingFailures)),
   )
   const listings = listingsByCluster.flat()
   const gaps = compareKeys(settings, listings).map((gap) =>
@@ -115,7 +115,7 @@ export async function compareInScope(
     gaps,
     missing,
     unshared,
-    unlisted,
+    listingFailures,
   }
 }
 
@@ -174,21 +174,21 @@ export function gapIdOf({ key, to }: Pick<MissingKey, 'key' | 'to'>): string {
 }
 
 /**
- * Lists a cluster's keys as each user, and adds to `unlisted` whose keys it can't see. An inactive
+ * Lists a cluster's keys as each user, and adds to `listingFailures` whose keys it can't see. An inactive
  * alternating user without a password isn't named, since it may never have been used.
  */
 async function listKeys(
   settings: FamilySettings,
   context: KeySyncContext,
   cluster: ClusterWithCredentials,
-  unlisted: Findings,
+  listingFailures: Findings,
 ): Promise<KeyListing[]> {
   function addUnlisted(users: readonly HsmUserRef[], remedy: Remedy): void {
     const message = `lockstep has no working password of ${formatList(
       users.map(({ name }) => name),
       'or',
     )} on ${formatCluster(cluster)}, so it couldn't compare those keys`
-    unlisted.add('unknown', 'NOT_CHECKED', message, remedy)
+    listingFailures.add('unknown', 'NOT_CHECKED', message, remedy)
   }
 
   const listings: KeyListing[] = []

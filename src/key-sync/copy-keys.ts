@@ -44,7 +44,9 @@ export class KeyCopier {
     private readonly context: KeySyncContext,
   ) {}
 
-  /** Copies to all clusters at once. Neither a key nor a cluster that fails stops the others. */
+  /**
+   * Copies to all clusters in parallel. Neither a key nor a cluster that fails stops the others.
+   */
   async copyAll(keys: readonly MissingKey[]): Promise<void> {
     const destinations = groupBy(keys, ({ to }) => to.clusterId)
     await settleAll(
@@ -52,7 +54,7 @@ export class KeyCopier {
     )
   }
 
-  /** Shares on all clusters at once. Call it after `copyAll`, since a copy may need sharing. */
+  /** Shares on all clusters in parallel. Call it after `copyAll`, since a copy may need sharing. */
   async shareAll(keys: readonly UnsharedKey[]): Promise<void> {
     const clusters = [...groupBy(keys, ({ to }) => to.clusterId).values()]
     const errors = await settleAll(

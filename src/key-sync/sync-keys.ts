@@ -11,12 +11,12 @@ import {
   throwIfInterrupted,
   withoutErrors,
 } from '../core/errors/errors.js'
-import type { RequiredChange, Step } from '../core/errors/step.js'
-import { joinSteps } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
 import { rerunStep } from '../core/io/io.js'
 import { formatCluster } from '../core/model/cluster.js'
 import type { Skip } from '../core/model/skip.js'
+import type { RequiredChange, Step } from '../core/steps/step.js'
+import { joinSteps } from '../core/steps/step.js'
 import { formatList, pluralize } from '../core/text/format.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
@@ -262,7 +262,7 @@ async function applyKeySync(confirmed: KeySyncPlan): Promise<KeySyncResult> {
         if (after instanceof LockstepError) copier.errors.push(after)
         else
           return conclude(
-            { ...plan, unlisted: after.unlisted, listings: after.listings },
+            { ...plan, listingFailures: after.listingFailures, listings: after.listings },
             after.gaps,
             copier,
           )
@@ -298,7 +298,10 @@ function conclude(plan: KeySyncPlan, gaps: readonly KeyGap[], copier?: KeyCopier
     ({ severity }) => severity !== 'note',
   )
   const result = { ...summary, findings, error }
-  const next = stepAfterSync(plan, result, [...gapFindings.needs, ...plan.unlisted.needs])
+  const next = stepAfterSync(plan, result, [
+    ...gapFindings.requiredChanges,
+    ...plan.listingFailures.requiredChanges,
+  ])
   return { ...result, outcome: outcomeOf(result), findings: withNextStep(findings, next), next }
 }
 
@@ -347,7 +350,7 @@ function outcomeOf(result: KeySyncResult): Outcome {
 function stepAfterSync(
   plan: KeySyncPlan,
   { error, keys, findings }: KeySyncResult,
-  needs: RequiredChange[],
+  requiredChanges: RequiredChange[],
 ): Step | null {
   const { family, allRegions, skip } = plan
   // The family's own next step says how lockstep gets a password, unless it's the inactive user's.
@@ -359,13 +362,15 @@ function stepAfterSync(
   if (error !== null) return joinSteps(error.remedy, retryStep)
   if (keys.some(({ result }) => result === 'failed'))
     return joinSteps({ instruction: CHECK_KEY_USERS_REMEDY }, retryStep)
-  const workingRegions = plan.unlisted.all.length > 0 ? [] : [...plan.from, ...plan.to]
-  const seen = new Map(workingRegions.map((region) => [region, { probe: 'accepted' } as const]))
+  const workingRegions = plan.listingFailures.all.length > 0 ? [] : [...plan.from, ...plan.to]
+  const observations = new Map(
+    workingRegions.map((region) => [region, { probe: 'accepted' } as const]),
+  )
   // A user whose keys couldn't be listed may be the reason for the other findings.
-  const remedy = needingManualFix([...plan.unlisted.all, ...findings])[0]?.remedy ?? null
+  const remedy = needingManualFix([...plan.listingFailures.all, ...findings])[0]?.remedy ?? null
   return nextStep(family, allRegions, skip, {
-    seen,
-    needs,
+    observations,
+    requiredChanges,
     otherRemedy: remedy,
     omitsRotation: true,
   })
@@ -375,7 +380,17 @@ function stepAfterSync(
  * Turns a plan, and the outcomes of its keys so far, into a result without an error or a next step.
  */
 function summarize(
-  { family, simulated, from, to, missing, unshared, unlisted, skipped, listings }: KeySyncPlan,
+  {
+    family,
+    simulated,
+    from,
+    to,
+    missing,
+    unshared,
+    listingFailures,
+    skipped,
+    listings,
+  }: KeySyncPlan,
   outcome: Outcome,
   outcomes?: KeyCopier['outcomes'],
 ): KeySyncResult {
@@ -405,7 +420,7 @@ function summarize(
     const message = `${formatList(skipped)} may still lack keys, since lockstep leaves out what is skipped or lost`
     skipFindings.add('unknown', 'NOT_CHECKED', message, 'Sync again when nothing is left out.')
   }
-  const findings = [...unlisted.all, ...skipFindings.all]
+  const findings = [...listingFailures.all, ...skipFindings.all]
   const changed = keys.some(({ result }) => result !== 'planned' && result !== 'held-back')
   const counts = Object.fromEntries(
     [...from, ...to].map((region) => [region, countKeys(family.settings, listings, region)]),

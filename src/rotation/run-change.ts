@@ -7,10 +7,14 @@ import { Skip } from '../core/model/skip.js'
 import { formatList } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { deliveryStepIfNeeded } from '../family/next-step/delivery.js'
-import { stepInputs } from '../family/next-step/facts.js'
+import { adviceInputs } from '../family/next-step/facts.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { toStep } from '../family/next-step/to-step.js'
-import { type FamilySnapshot, readFamily, readRegions } from '../family/regions/read-family.js'
+import {
+  type FamilySnapshot,
+  readFamily,
+  readRegionsWaitingForLost,
+} from '../family/regions/read-family.js'
 import {
   type RegionsByName,
   readableRegions,
@@ -19,7 +23,7 @@ import {
 import { computeStatus, regionsWhere } from '../family/regions/status.js'
 import type { Outcome } from '../family/results/command-result.js'
 import { unchangedResult } from '../family/results/command-result.js'
-import { needsOf } from '../family/results/findings.js'
+import { requiredChangesOf } from '../family/results/findings.js'
 import { SessionPool } from '../hsm/api/session-pool.js'
 import { type ConvergeResult, converge } from './apply/converge.js'
 import { readPasswords, repromptPassword } from './apply/read-passwords.js'
@@ -97,7 +101,7 @@ async function readRegionsToChange(
 ): Promise<FamilySnapshot> {
   if (alreadyRead || !rulesOf(kind).skipsLost)
     return {
-      allRegions: alreadyRead ?? (await readRegions(family, requestedSkip)),
+      allRegions: alreadyRead ?? (await readRegionsWaitingForLost(family, requestedSkip)),
       skip: requestedSkip,
     }
   const { allRegions, skip } = await readFamily(family, requestedSkip)
@@ -132,7 +136,7 @@ export async function confirmAndApply(
   } finally {
     await plan.sessions.close()
   }
-  return runChange(family, kind, { ...request, asksForCurrent: false })
+  return runChange(family, kind, { ...request, promptsForCurrentPassword: false })
 }
 
 /**
@@ -147,9 +151,10 @@ async function requireOutageAcknowledged({
   request,
   summary,
 }: PlannedChange): Promise<void> {
-  const { lost, named } = request.skip
+  const { lost, explicitRegions } = request.skip
   const isRisky = summary.risk !== null || rulesOf(kind).password === 'new'
-  if (!isRisky || request.isInteractive || lost.every((name) => named.includes(name))) return
+  if (!isRisky || request.isInteractive || lost.every((name) => explicitRegions.includes(name)))
+    return
   const fact = `${family.settings.name} is failed over from ${formatList(lost)}`
   if (await confirmInteractively(family.io, `${fact}. Change the Regions with the traffic?`)) return
   throw new LockstepError(
@@ -222,7 +227,7 @@ async function applyPlan(plan: PlannedChange): Promise<ChangeResult | null> {
  */
 function toChangeResult(
   plan: PlannedChange,
-  { releaseErrors, seen, ...runResult }: ConvergeResult,
+  { releaseErrors, observations, ...runResult }: ConvergeResult,
 ): ChangeResult {
   const { family, request, allRegions } = plan
   const { error, findings, stopped } = runResult
@@ -231,7 +236,7 @@ function toChangeResult(
   const errors = stopped.length > 0 ? [error] : [error, ...releaseErrors.values()]
   const takeover = errors.find((candidate) => candidate?.code === 'IN_USE')
   if (takeover)
-    throw takeover.withRemedy({
+    throw takeover.appendRemedy({
       instruction: 'See how far it is:',
       command: family.command('status'),
     })
@@ -240,12 +245,14 @@ function toChangeResult(
     [...releaseErrors].filter(([, { code }]) => code === 'AWS_UNREACHABLE'),
   )
   const regions = new Map([...allRegions, ...unreachable])
-  const status = computeStatus(family, regions, request.skip, seen)
-  const inputs = stepInputs(family, regions, request.skip, {
-    seen,
-    needs: needsOf(findings),
+  const status = computeStatus(family, regions, request.skip, observations)
+  const inputs = adviceInputs(family, regions, request.skip, {
+    observations,
+    requiredChanges: requiredChangesOf(findings),
     otherRemedy: findings[0]?.remedy ?? null,
-    ...(error === null ? { change: 'ended' } : { change: 'paused', toRepeat: plan.kind.toRepeat }),
+    ...(error === null
+      ? { changeOutcome: 'ended' }
+      : { changeOutcome: 'paused', rerunAfterPause: plan.kind.rerunAfterPause }),
   })
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)

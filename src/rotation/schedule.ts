@@ -1,8 +1,8 @@
 // `rotate start --due`, which a scheduler runs without a person. Such a run is called a job.
 
 import { LockstepError, Message } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import { Skip } from '../core/model/skip.js'
+import type { Step } from '../core/steps/step.js'
 import { formatList, formatMinute } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'
@@ -56,7 +56,7 @@ export async function rotateIfDue(
   }
   const { allRegions, skip } = await readFamily(family, Skip.NOTHING)
   const status = computeStatus(family, allRegions, skip)
-  const next = nextStep(family, allRegions, skip, { needs: [{ needs: 'rotation' }] })
+  const next = nextStep(family, allRegions, skip, { requiredChanges: [{ needs: 'rotation' }] })
   function withoutChange(outcome: Outcome, explanation: string): ChangeResult {
     return { ...resultWithoutChange(family, allRegions, outcome, skip), reason: explanation, next }
   }
@@ -83,7 +83,13 @@ export async function rotateIfDue(
   if (attempts >= MAX_ATTEMPTS)
     return withoutChange('blocked', `${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
 
-  const request = { attempt: attempts + 1, reason, dryRun, confirm, otherFamilyBlocker }
+  const request: ChangeRequest = {
+    scheduledAttempt: attempts + 1,
+    reason,
+    dryRun,
+    confirm,
+    otherFamilyBlocker,
+  }
   const kind = isResuming ? repairKind() : rotationKind()
   const plan = await planChange(family, kind, request, allRegions)
   if (plan.summary.risk === null) return confirmAndApply(plan)

@@ -4,8 +4,8 @@
 import { AssertionError } from 'node:assert'
 import { isTransient } from '../aws/errors.js'
 import { catchExpected, LockstepError, Message, Quotation } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import type { GuardedIo } from '../core/io/interrupt-guard.js'
+import type { Step } from '../core/steps/step.js'
 import { HsmFailure } from '../hsm/api/hsm-client.js'
 
 /** The groups of commands that get a verdict, each with its name on the screen. */

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { awsFlags } from '../aws/aws.js'
-import { ExternalCommand } from '../core/errors/command.js'
 import { catchExpected, LockstepError } from '../core/errors/errors.js'
 import { type HsmEndpoint, hsmIdsOf } from '../core/model/cluster.js'
 import { findUser } from '../core/model/hsm-user.js'
 import { type Credential, generatePassword } from '../core/model/password.js'
 import type { UtilityName } from '../core/model/utility.js'
+import { ExternalCommand } from '../core/steps/command.js'
 import { shellQuote } from '../core/text/format.js'
 import { type Assumption, EVERY_GROUP, SkipTestError } from './assumption.js'
 import {

@@ -6,20 +6,20 @@ import {
   Quotation,
   throwIfInterrupted,
 } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import type { Io } from '../core/io/io.js'
-import { inactiveHsmError, inactiveHsms } from '../core/model/active.js'
 import type { Cluster } from '../core/model/cluster.js'
+import { inactiveHsmError, inactiveHsms } from '../core/model/cluster-health.js'
 import { findUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import { type Credential, generatePassword } from '../core/model/password.js'
 import { Skip } from '../core/model/skip.js'
+import type { Step } from '../core/steps/step.js'
 import type { HsmClient, HsmSession, UtilityResult } from '../hsm/api/hsm-client.js'
 import { activeTargets, formatTarget, type Target } from '../hsm/api/target.js'
 import { queryData } from '../hsm/cloudhsm-cli/commands.js'
 import { toCliUser } from '../hsm/cloudhsm-cli/list-users.js'
 import type { CliSession } from '../hsm/cloudhsm-cli/session.js'
 import { CmuSession } from '../hsm/cmu/session.js'
-import { isBusyResult } from '../hsm/driver/busy.js'
+import { isBusyResult } from '../hsm/common/busy.js'
 import { describeMissingOrLocked } from '../hsm/users/listed-users.js'
 import { SkipTestError, type Testbed } from './assumption.js'
 
@@ -288,7 +288,7 @@ export function assertDone(answer: UtilityResult): void {
  */
 export function runCli(session: HsmSession, target: Target, command: string): Promise<unknown> {
   const { dialog } = session as CliSession
-  return dialog.run([target], () => queryData(dialog, target, command))
+  return dialog.runExclusive([target], () => queryData(dialog, target, command))
 }
 
 async function deleteUser(admin: HsmSession, target: Target, user: HsmUserRef): Promise<void> {

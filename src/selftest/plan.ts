@@ -1,12 +1,12 @@
 // Works out what a selftest would do. It only reads from AWS.
 
 import { randomBytes } from 'node:crypto'
-import { type Aws, findCaller } from '../aws/aws.js'
+import { type Aws, fetchCallerOrUnknown } from '../aws/aws.js'
 import { catchExpected, LockstepError } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
-import { requireActive } from '../core/model/active.js'
 import { requireClones } from '../core/model/clones.js'
 import { type ClusterRef, formatCluster, isCold } from '../core/model/cluster.js'
+import { requireActive } from '../core/model/cluster-health.js'
 import { Skip } from '../core/model/skip.js'
 import type { UtilityName } from '../core/model/utility.js'
 import { tryOrNull } from '../core/try-or-null.js'
@@ -77,7 +77,7 @@ export async function planSelftest(aws: Aws, flags: SelftestFlags): Promise<Self
     clusters,
     regions: [first, ...others],
     utility,
-    caller: await findCaller(aws, scope),
+    caller: await fetchCallerOrUnknown(aws, scope),
     simulated: await aws.isSimulated(scope),
     families: await findFamilies(clusters),
     prefix: `selftest_${randomBytes(4).toString('hex')}_`,

@@ -1,8 +1,8 @@
 // Decides from the tests' results which commands are safe.
 
 import { EXIT, type LockstepError } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import type { UtilityName } from '../core/model/utility.js'
+import type { Step } from '../core/steps/step.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { type Assumption, type CommandGroup, EVERY_GROUP, type TestOutcome } from './assumption.js'
 import { assumptionsOf } from './plan.js'
@@ -48,7 +48,7 @@ export function addVerdicts(
   return { verdicts, ...run }
 }
 
-/** Returns 0, 6 or 3, which mean what they do for `check`: good, bad, or couldn't tell. */
+/** Returns 6 if a test or the cleanup has failed, 0 if all tests have passed, and otherwise 3. */
 export function selftestExitCode({ tests, cleanUpErrors }: SelftestResult): number {
   if (cleanUpErrors.length > 0 || tests.some(({ outcome }) => outcome === 'failed'))
     return EXIT.doneWithIssues

@@ -7,8 +7,8 @@ import {
   throwIfInterrupted,
   withoutErrors,
 } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import { Skip } from '../core/model/skip.js'
+import type { Step } from '../core/steps/step.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'

@@ -70,8 +70,8 @@ export class ActingAdmins {
     const isFamilyAdmin = clusters.every(({ clusterId, admin }) =>
       sameUser(admin, adminOf(family, clusterId)),
     )
-    const admins = family && isFamilyAdmin ? family.admins : null
-    this.#scope = { ...clones, adminPasswords, admins, retry: false }
+    const adminContext = family && isFamilyAdmin ? family.adminContext : null
+    this.#scope = { ...clones, adminPasswords, adminContext, retry: false }
   }
 
   /**

@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { accountOf } from '../aws/arn.js'
-import { type AwsScope, findCaller } from '../aws/aws.js'
+import { type AwsScope, fetchCallerOrUnknown } from '../aws/aws.js'
 import {
   catchExpected,
   LockstepError,
@@ -197,7 +197,7 @@ export async function collectPlanFacts(
   return {
     serverIds: Object.fromEntries(targets.map((target) => [target.id, serverIdOf(host, target)])),
     clientConfig: host.path,
-    account: accountOf(await findCaller(aws, scope)),
+    account: accountOf(await fetchCallerOrUnknown(aws, scope)),
     simulated: await aws.isSimulated(scope),
     hasSettings: families.length > 0,
   }

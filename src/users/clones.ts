@@ -2,8 +2,6 @@
 
 import pLimit from 'p-limit'
 import { getOrCreate } from '../core/collections.js'
-import type { FamilyCommandName, FlagsOf } from '../core/errors/command.js'
-import { LockstepCommand } from '../core/errors/command.js'
 import {
   catchExpected,
   LockstepError,
@@ -12,9 +10,11 @@ import {
 } from '../core/errors/errors.js'
 import type { ClusterId } from '../core/ids.js'
 import type { Io } from '../core/io/io.js'
-import { inactiveHsmError, inactiveHsms } from '../core/model/active.js'
 import { type Cluster, formatClusterRef } from '../core/model/cluster.js'
+import { inactiveHsmError, inactiveHsms } from '../core/model/cluster-health.js'
 import { Skip } from '../core/model/skip.js'
+import type { FamilyCommandName, FlagsOf } from '../core/steps/command.js'
+import { LockstepCommand } from '../core/steps/command.js'
 import type { Secret } from '../core/text/secret.js'
 import { type ClusterSelector, chooseClusters } from '../discovery/choose-clusters.js'
 import type { FamilyContext } from '../family/context/family.js'
@@ -91,7 +91,7 @@ export async function openClones(
   const host = await readHostConfig(client.utility, family?.settings)
   const targets = clusters.flatMap((cluster) => activeTargets(client.utility, cluster, skip))
   const families = [family, ...otherFamilies]
-    .flatMap((context) => [context, context?.admins ?? null])
+    .flatMap((context) => [context, context?.adminContext ?? null])
     .filter((context) => context !== null)
 
   function command<Name extends FamilyCommandName>(
@@ -160,7 +160,7 @@ export async function listEachTarget(
 }
 
 /**
- * Works on several targets at once, and returns the result or the error of each.
+ * Works on several targets in parallel, and returns the result or the error of each.
  * @throws {LockstepError} `INTERRUPTED`
  */
 export async function forEachTarget<T>(

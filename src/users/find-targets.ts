@@ -90,7 +90,7 @@ export function findSyncSource(
       'Copy the user from another cluster.',
     )
   }
-  throw userNotFoundError(listings, user).withRemedy(FROM_REMEDY)
+  throw userNotFoundError(listings, user).appendRemedy(FROM_REMEDY)
 }
 
 function userNotFoundError(

@@ -1,8 +1,8 @@
 // The `users list` command: lists and compares the users of cloned clusters.
 
 import type { LockstepError } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import { formatUser, type HsmUser, isReservedUser } from '../core/model/hsm-user.js'
+import type { Step } from '../core/steps/step.js'
 import { type HsmLocation, locationOf } from '../hsm/api/target.js'
 import { serverIdOf } from '../hsm/client-config/host-config.js'
 import { canLogIn, isLocked, rowsByUser } from '../hsm/users/listed-users.js'

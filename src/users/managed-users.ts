@@ -2,16 +2,16 @@
 // change such a user, and take their next step from the family.
 
 import { catchExpected, LockstepError } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
 import { type HsmUserRef, sameUser } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
 import type { Skip } from '../core/model/skip.js'
+import type { Step } from '../core/steps/step.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import type { TriedListing } from '../family/next-step/user-steps.js'
 import { stepsForUser } from '../family/next-step/user-steps.js'
-import { readRegions } from '../family/regions/read-family.js'
+import { readRegionsWaitingForLost } from '../family/regions/read-family.js'
 import {
   historyOf,
   publishedAnywhere,
@@ -85,7 +85,7 @@ async function chooseFamilyStep(
   unusableIn: readonly RegionName[],
   listings: readonly TriedListing[] = [],
 ): Promise<Step | null> {
-  const allRegions = await catchExpected(readRegions(family, skip))
+  const allRegions = await catchExpected(readRegionsWaitingForLost(family, skip))
   if (allRegions instanceof LockstepError) return allRegions.remedy
   const regions = readableRegions(allRegions)
   const published = publishedAnywhere(family.settings, regions)
@@ -113,11 +113,11 @@ async function chooseFamilyStep(
     return {
       instruction:
         "Try the password that each Region's applications use (a refusal counts as one failed login):",
-      command: family.command('check', { skip: skip.names }),
+      command: family.command('check', { skip: skip.flagValues }),
     }
   }
-  const seen = new Map(unusableIn.map((name) => [name, { probe: 'refused' } as const]))
-  return nextStep(family, allRegions, skip, { seen, omitsRotation: true })
+  const observations = new Map(unusableIn.map((name) => [name, { probe: 'refused' } as const]))
+  return nextStep(family, allRegions, skip, { observations, omitsRotation: true })
 }
 
 /**

@@ -2,11 +2,11 @@
 // gives, and verifies it by a login.
 
 import { catchExpected, hasCode, LockstepError } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import { confirmInteractively } from '../core/io/io.js'
-import { requireActive } from '../core/model/active.js'
+import { requireActive } from '../core/model/cluster-health.js'
 import { findUser, formatUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
+import type { Step } from '../core/steps/step.js'
 import { formatList } from '../core/text/format.js'
 import { requireNoAdminPassword } from '../family/logins/admin-state.js'
 import {
@@ -73,7 +73,7 @@ export async function setPassword(
     planWrites(clones, request, to, sessions, admins),
   )
   if (!result.changed) return result
-  const hasSkipped = request.to === undefined && clones.skip.names.length > 0
+  const hasSkipped = request.to === undefined && clones.skip.flagValues.length > 0
   const isMissingSomewhere = result.plan.to.some(({ action }) => action === 'keep')
   const outcome = hasSkipped || isMissingSomewhere ? 'partial' : result.outcome
   const next = result.next ?? (await chooseStepAfterWrites(clones, request, result.plan))
@@ -189,7 +189,7 @@ async function planWrites(
   if (listingsWithUser[0] === undefined) {
     throw new LockstepError('USER_NOT_FOUND', `${user.name} is missing on some HSMs`, {
       instruction: 'This command creates no user. To see where it is missing:',
-      command: clones.command('users list', { skip: clones.skip.names }),
+      command: clones.command('users list', { skip: clones.skip.flagValues }),
     })
   }
 
@@ -288,7 +288,7 @@ async function chooseStepAfterWrites(
 ): Promise<Step | null> {
   const { user } = plan
   const scope = { ...clones, passwordSource: password }
-  const skip = clones.skip.names
+  const skip = clones.skip.flagValues
   if (to === undefined && skip.length > 0) {
     if (unlocks)
       return {

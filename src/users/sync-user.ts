@@ -1,7 +1,7 @@
 // The `users sync` command: copies a user between clones with `syncUser` or `user replicate`.
 
 import { LockstepError, Message } from '../core/errors/errors.js'
-import { requireActive } from '../core/model/active.js'
+import { requireActive } from '../core/model/cluster-health.js'
 import type { HsmUser, HsmUserRef } from '../core/model/hsm-user.js'
 import { Skip } from '../core/model/skip.js'
 import { setPasswordStep, verifyStep } from '../family/next-step/user-steps.js'

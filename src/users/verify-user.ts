@@ -1,9 +1,9 @@
 // The `users verify` command: tries a password that a person gives, once on each target.
 
 import { catchExpected, LockstepError, withoutErrors } from '../core/errors/errors.js'
-import type { Step } from '../core/errors/step.js'
 import { findUser, formatUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
+import type { Step } from '../core/steps/step.js'
 import { logIn, loginRefusedError } from '../family/logins/login.js'
 import { type TriedListing, userFlagOf } from '../family/next-step/user-steps.js'
 import type { PasswordSource } from '../family/settings/password-source.js'

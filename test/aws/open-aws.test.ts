@@ -184,7 +184,7 @@ describe('signing in', () => {
       .persist()
       .post('/')
       .reply(200, { Clusters: [] })
-    const search = { from: [{ ...EU, roleArn: ROLE }], regions: [at('us-west-2').region] }
+    const search = { scopes: [{ ...EU, roleArn: ROLE }], regions: [at('us-west-2').region] }
     expect((await discoverClusters(aws, search)).searched).toEqual(['eu-west-1', 'us-west-2'])
     expect(requests).toHaveLength(1)
   })
@@ -301,7 +301,7 @@ describe('the credentials of a hook', () => {
     const requests = mockSts('eu-west-1', inMinutes(15))
     const scope = { ...EU, ...identity }
     await aws.secretsManager(scope)
-    await aws.renewCredentials(scope)
+    await aws.renewAwsCredentials(scope)
     expect(await keyInHook(await aws.variablesForHook(scope), scope)).toBe('eu-west-1')
     expect(requests).toHaveLength(1)
   })
@@ -318,15 +318,15 @@ describe('the credentials of a hook', () => {
     [31, 1],
   ])('if they last %d minutes, a stage begins with sign-in number %d', async (minutes, signIns) => {
     const requests = mockSts('eu-west-1', inMinutes(minutes))
-    await aws.renewCredentials({ ...EU, roleArn: ROLE })
+    await aws.renewAwsCredentials({ ...EU, roleArn: ROLE })
     expect(requests).toHaveLength(signIns)
   })
 
   test("keys in the environment can't be renewed, but a role that they have assumed outlasts them", async () => {
     process.env['AWS_CREDENTIAL_EXPIRATION'] = new Date(Date.now() + 600_000).toISOString()
     mockSts('eu-west-1', inMinutes(60))
-    expect(await aws.renewCredentials(EU)).toBeLessThanOrEqual(600_000)
-    expect(await aws.renewCredentials({ ...EU, roleArn: ROLE })).toBe(Infinity)
+    expect(await aws.renewAwsCredentials(EU)).toBeLessThanOrEqual(600_000)
+    expect(await aws.renewAwsCredentials({ ...EU, roleArn: ROLE })).toBe(Infinity)
   })
 
   test('a sign-in that STS throttles is worth repeating', async () => {
@@ -354,7 +354,7 @@ describe('the credentials of a hook', () => {
     await accessKeyIdFor(scope)
     nock.cleanAll()
     mockStsError('eu-west-1', 403, 'ExpiredToken')
-    expect((await errorOf(aws.renewCredentials(scope))).code).toBe('AWS_SIGN_IN_FAILED')
+    expect((await errorOf(aws.renewAwsCredentials(scope))).code).toBe('AWS_SIGN_IN_FAILED')
     expect(await aws.variablesForHook(scope)).toMatchObject({ AWS_ACCESS_KEY_ID: 'eu-west-1' })
   })
 })
@@ -557,7 +557,7 @@ describe('an unreachable Region', () => {
       const NextToken = ++pages > 1 && pages < 6 ? `page${pages}` : undefined
       response.end(JSON.stringify({ Clusters, Backups: [], NextToken }))
     })
-    expect((await discoverClusters(aws, { from: [EU], regions: [] })).failures).toEqual([])
+    expect((await discoverClusters(aws, { scopes: [EU], regions: [] })).failures).toEqual([])
     expect(pages).toBe(7)
   })
 

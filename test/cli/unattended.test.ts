@@ -3,7 +3,7 @@ import { afterAll, afterEach, expect, jest, test } from '@jest/globals'
 import { TerminalIo } from '../../src/cli/terminal/terminal-io.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
-import { PASSWORDS, Site } from '../harness/site.js'
+import { PASSWORDS, Workspace } from '../harness/workspace.js'
 import { B, EU, US } from '../world/layout.js'
 
 const NOTIFY = { every: '90d', notify: ['command:cat >> messages'] }
@@ -24,20 +24,23 @@ test.each([
   ['--due', {}, 'critical'],
   ['--yes --due --admin-password prompt', {}, 'critical'],
 ])('at a terminal, the failure of "rotate start %s" with %j is %s', async (flags, env, severity) => {
-  await using site = await Site.open('cloudhsm-cli', NOTIFY)
+  await using workspace = await Workspace.open('cloudhsm-cli', NOTIFY)
   ;[stdin.isTTY, stderr.isTTY] = [true, true]
-  await runOnFleet(site.host({ ...env, ADMIN: '' }), `rotate:start ${flags}`)
-  expect(JSON.parse(await site.read('messages'))).toMatchObject({ outcome: 'failed', severity })
+  await runOnFleet(workspace.host({ ...env, ADMIN: '' }), `rotate:start ${flags}`)
+  expect(JSON.parse(await workspace.read('messages'))).toMatchObject({
+    outcome: 'failed',
+    severity,
+  })
 })
 
 test.each([
   'users:set-password --password file:../new.input',
   `users:sync --from ${US}`,
 ])('%s notifies of the user and the caller, but not in a dry run', async (command) => {
-  await using site = await Site.open('cmu', { ...NOTIFY, users: ['other'] })
+  await using workspace = await Workspace.open('cmu', { ...NOTIFY, users: ['other'] })
   for (const flag of ['--dry-run', '--yes'])
-    await runOnFleet(site.host(), `${command} --user app_crypto ${flag}`)
-  const { text } = JSON.parse(await site.read('messages'))
+    await runOnFleet(workspace.host(), `${command} --user app_crypto ${flag}`)
+  const { text } = JSON.parse(await workspace.read('messages'))
   expect(text).toMatch(/payments: done\n.*user\/simulated\n.*app_crypto/)
   expect(text.includes(PASSWORDS.new)).toBe(false)
 })
@@ -68,13 +71,13 @@ test.each([
 
 test("a plan names the Regions in which --role-name has no effect, and check's steps lack it", async () => {
   const destinations = [{ cluster: `${EU}/${B}`, 'role-arn': 'arn:aws:iam::111122223333:role/a' }]
-  await using site = await Site.open('cloudhsm-cli', { destinations })
+  await using workspace = await Workspace.open('cloudhsm-cli', { destinations })
   const run = async (line: string) =>
-    (await runOnFleet(site.host(), `${line} --role-name b`)).stdout
+    (await runOnFleet(workspace.host(), `${line} --role-name b`)).stdout
   expect(await run('rotate:start --dry-run')).toContain(`--role-name has no effect in ${US}.`)
   expect(await run(`rotate:start --dry-run --skip ${US}`)).not.toContain('no effect')
   expect(await run('status')).toMatch(/rotate start payments --role-name b\n$/)
   expect(await run('check')).toMatch(/rotate start payments\n$/)
-  await site.fleet.fault('action-denied', '--action', 'GetSecretValue', '--region', US)
+  await workspace.fleet.fault('action-denied', '--action', 'GetSecretValue', '--region', US)
   expect(await run('check')).toMatch(/lockstep check\n$/)
 })

@@ -8,8 +8,8 @@ import {
   ExternalCommand,
   formatCommand,
   LockstepCommand,
-} from '../../src/core/errors/command.js'
-import { GLOBAL_FLAGS, mapGlobalFlags } from '../../src/core/errors/global-flags.js'
+} from '../../src/core/steps/command.js'
+import { GLOBAL_FLAGS, mapGlobalFlags } from '../../src/core/steps/global-flags.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import type { Findings } from '../../src/family/results/findings.js'
 import { projectPath } from '../harness/project.js'

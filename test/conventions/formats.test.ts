@@ -4,8 +4,8 @@ import { describe, expect, test } from '@jest/globals'
 import * as z from 'zod'
 import { extractRecordJson } from '../../src/cli/output-files.js'
 import { renderIncidentPage } from '../../src/cli/views/incident-page.js'
-import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import { sha256Hex } from '../../src/core/sha256.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { recordRun, runsOf } from '../../src/dr/record/record.js'
 import {
@@ -85,7 +85,7 @@ describe('a state', () => {
     writeNewer(world, STATE)
     world.hsms.lock(USER, US)
     await world.run((family) => failOverOne(family, { lost: [AP], confirm: world.confirm }))
-    expect(world.works(US)).toBe(true)
+    expect(world.acceptsPublished(US)).toBe(true)
   })
 
   test('with a forged format is repaired once it has been emptied', async () => {

@@ -28,14 +28,14 @@ test.each<[string, Imports]>([
 })
 
 test.each([
-  ['src/core', 'src/family'],
-  ['src/check', 'src/rotation'],
-  ['src/simulator', 'src/core'],
-  ['src/cli', 'src/simulator'],
-])("%s can't import %s", async (from, to) => {
+  ['src/core', 'src/family', "src/family isn't below src/core"],
+  ['src/check', 'src/rotation', "src/rotation isn't below src/check"],
+  ['src/simulator', 'src/core', "src/simulator isn't in LAYERS"],
+  ['src/cli', 'src/simulator', "src/simulator isn't in LAYERS"],
+])("%s can't import %s", async (from, to, complaint) => {
   expect(await checkImports({ [`${from}/a`]: `${to}/b` })).toEqual({
     status: 1,
-    stderr: expect.stringContaining(`${to} isn't below ${from}`),
+    stderr: expect.stringContaining(complaint),
   })
 })
 

@@ -132,9 +132,9 @@ describe('a search', () => {
       'af-south-1': { error: 'UnrecognizedClientException' },
       'eu-east-9': { error: 'InternalFailure' },
     })
-    expect((await discoverClusters(aws, { from: [US] })).failures).toEqual([])
-    const from = [at('af-south-1'), at('eu-east-9')]
-    expect((await discoverClusters(aws, { from })).failures).toMatchObject(from)
+    expect((await discoverClusters(aws, { scopes: [US] })).failures).toEqual([])
+    const scopes = [at('af-south-1'), at('eu-east-9')]
+    expect((await discoverClusters(aws, { scopes })).failures).toMatchObject(scopes)
   })
 
   test('credentials that all Regions reject are an error, and not an empty list', async () => {

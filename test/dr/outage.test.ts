@@ -268,7 +268,7 @@ describe('a failover', () => {
     const { outcome, regions } = await failOverFrom(world, [US], { start: [EU] })
     expect(outcome).toBe('partial')
     expect(regions[0]?.condition).toBe('without-keys')
-    expect(world.works(EU)).toBe(true)
+    expect(world.acceptsPublished(EU)).toBe(true)
   })
 
   test("doesn't say that a started cluster works whose user has no key", async () => {
@@ -308,7 +308,7 @@ describe('a failback', () => {
     expect(outcome).toBe('done')
     expect(keysAtStarts).toEqual([['new']])
     expect(questions).toBe(1)
-    expect(world.runs(US)).toBe(true)
+    expect(world.applicationsWork(US)).toBe(true)
     expect((await world.run(checkFamily)).state).toBe('ready')
   })
 
@@ -435,7 +435,7 @@ describe('a failback', () => {
     const { outcome, findings } = await runFailback(world, flags)
     expect(outcome).toBe('done')
     expect(findings[0]?.code).toBe('NOT_CHECKED')
-    expect(world.runs(US)).toBe(true)
+    expect(world.applicationsWork(US)).toBe(true)
   })
 
   test('ends the outage although applications keep making keys, and names the sync', async () => {
@@ -465,7 +465,7 @@ describe('a failback', () => {
       world.calls.at({}, 'kill-after', nth)
       await startFailback(world).stopped()
       await runFailback(world, { takeOver: true })
-      expect(world.runs(US)).toBe(true)
+      expect(world.applicationsWork(US)).toBe(true)
       expect(keysAtStarts[0]).toEqual(['new'])
       expect(await readLostRegions(world)).toBeNull()
     }

@@ -1,5 +1,5 @@
 import { expect } from '@jest/globals'
-import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import { testWith } from '../harness/installed.js'
 import { spawnProgram } from '../harness/lockstep.js'

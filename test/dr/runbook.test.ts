@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { renderRunbookPage } from '../../src/cli/views/runbook-page.js'
-import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import { expectScreen } from '../assertions/screens.js'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
-import { PASSWORDS, ROTATE, Site, TO_NEW } from '../harness/site.js'
+import { PASSWORDS, ROTATE, TO_NEW, Workspace } from '../harness/workspace.js'
 import { startLockstepInTerminal } from './terminal.js'
 
 const DELIVER = 'lockstep password get --to file:$LOCKSTEP_REGION.password'
@@ -11,39 +11,42 @@ const DELIVER = 'lockstep password get --to file:$LOCKSTEP_REGION.password'
 afterAll(runUtilitiesInProcess())
 
 test("a job's hook calls the lockstep that runs it, and the PATH's own version of any other program", async () => {
-  await using site = await Site.open('cloudhsm-cli', {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
     'after-change': `${DELIVER}\nnode > node.txt`,
   })
-  const bin = join(site.folder, 'bin')
+  const bin = join(workspace.folder, 'bin')
   await mkdir(bin)
   for (const name of ['lockstep', 'node'])
     await writeFile(join(bin, name), `#!/bin/sh\necho another ${name}\n`, { mode: 0o755 })
 
-  expect((await site.run(ROTATE, { PATH: `${bin}:/usr/bin:/bin` })).exitCode).toBe(0)
+  expect((await workspace.run(ROTATE, { PATH: `${bin}:/usr/bin:/bin` })).exitCode).toBe(0)
   for (const region of ['us-east-1', 'eu-west-1'])
-    expect((await site.read(`${region}.password`)) === PASSWORDS.new).toBe(true)
-  expect(await site.read('node.txt')).toBe('another node\n')
+    expect((await workspace.read(`${region}.password`)) === PASSWORDS.new).toBe(true)
+  expect(await workspace.read('node.txt')).toBe('another node\n')
 })
 
 test('a hook that fails in its middle pauses the rotation before the next Region is stopped', async () => {
-  await using site = await Site.open('cloudhsm-cli', {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
     'before-change': 'echo stop $LOCKSTEP_REGION >> hooks.txt',
     'after-change': `${DELIVER}\necho start $LOCKSTEP_REGION >> hooks.txt`,
   })
   // `password get` can't replace a folder.
-  await mkdir(join(site.folder, 'us-east-1.password'))
+  await mkdir(join(workspace.folder, 'us-east-1.password'))
 
-  expect((await runOnFleet(site.host(), `rotate:start ${TO_NEW}`)).exitCode).toBe(4)
-  expect(await site.read('hooks.txt')).toBe('stop us-east-1\n')
-  expect((await site.passwords()).hsms).toEqual(['new', 'old'])
+  expect((await runOnFleet(workspace.host(), `rotate:start ${TO_NEW}`)).exitCode).toBe(4)
+  expect(await workspace.read('hooks.txt')).toBe('stop us-east-1\n')
+  expect((await workspace.passwords()).hsms).toEqual(['new', 'old'])
 })
 
 test('hook-timeout ends after-change for good, but not the application that it has started', async () => {
   const hook = 'sleep 600 &\necho $! >> pids\nwait'
-  await using site = await Site.open('cloudhsm-cli', { 'after-change': hook, 'hook-timeout': '1s' })
+  await using workspace = await Workspace.open('cloudhsm-cli', {
+    'after-change': hook,
+    'hook-timeout': '1s',
+  })
 
-  const { exitCode, stderr } = await site.start(ROTATE, { detached: true }).ended
-  const pids = (await site.read('pids')).trim().split('\n')
+  const { exitCode, stderr } = await workspace.start(ROTATE, { detached: true }).ended
+  const pids = (await workspace.read('pids')).trim().split('\n')
   const programs = await Promise.all(pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8')))
   for (const pid of pids) process.kill(Number(pid))
   expect(exitCode).toBe(4)
@@ -52,41 +55,41 @@ test('hook-timeout ends after-change for good, but not the application that it h
 })
 
 test('in a job, hook-timeout ends before-change even in a terminal, and the stage is undone', async () => {
-  await using site = await Site.open('cloudhsm-cli', {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
     every: '90d',
     'hook-timeout': '1s',
     'before-change': 'sleep 600',
     'after-change': 'echo start >> hooks.txt',
   })
-  const screen = startLockstepInTerminal(['rotate', 'start', '--due', '--yes'], site.host())
+  const screen = startLockstepInTerminal(['rotate', 'start', '--due', '--yes'], workspace.host())
   expect(await screen.ended).toBe(4)
-  expect(await site.read('hooks.txt')).toBe('start\n')
+  expect(await workspace.read('hooks.txt')).toBe('start\n')
   expect(screen.text()).toContain('may still stop applications')
-  expect((await site.passwords()).hsms).toEqual(['old', 'old'])
+  expect((await workspace.passwords()).hsms).toEqual(['old', 'old'])
 })
 
 test("a person's hook can ask on the terminal, although lockstep's output goes to a pipe", async () => {
-  await using site = await Site.open('cloudhsm-cli', {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
     'before-change':
       'echo "Word for $LOCKSTEP_REGION?" > /dev/tty; head -n 1 /dev/tty >> hooks.txt',
     'after-change': 'true',
   })
-  const screen = startLockstepInTerminal(ROTATE.split(' '), site.host(), '"$@" 2>&1 | tee log')
+  const screen = startLockstepInTerminal(ROTATE.split(' '), workspace.host(), '"$@" 2>&1 | tee log')
   for (const region of ['us-east-1', 'eu-west-1']) {
     await screen.until(new RegExp(`Word for ${region}`))
     screen.type('please\r')
   }
   await screen.ended
-  expect(await site.read('hooks.txt')).toBe('please\nplease\n')
-  expect((await site.passwords()).hsms).toEqual(['new', 'new'])
+  expect(await workspace.read('hooks.txt')).toBe('please\nplease\n')
+  expect((await workspace.passwords()).hsms).toEqual(['new', 'new'])
 })
 
 test('in a terminal too, SIGTERM ends the programs of before-change before applications start', async () => {
-  await using site = await Site.open('cloudhsm-cli', {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
     'before-change': 'flock lock sh -c "kill $PPID; sleep 600"; echo late >> hooks.txt',
     'after-change': 'flock lock echo start >> hooks.txt',
   })
-  const { ended } = startLockstepInTerminal(ROTATE.split(' '), site.host())
+  const { ended } = startLockstepInTerminal(ROTATE.split(' '), workspace.host())
   expect(await ended).toBe(4)
-  expect(await site.read('hooks.txt')).toBe('start\n')
+  expect(await workspace.read('hooks.txt')).toBe('start\n')
 })

@@ -4,7 +4,7 @@ import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import type { ProgramExit } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
-import { FILE_STATE, ROTATE, Site, TO_NEW } from '../harness/site.js'
+import { FILE_STATE, ROTATE, TO_NEW, Workspace } from '../harness/workspace.js'
 import { descendantsOf } from './descendants.js'
 import { skipLongWaits } from './skip-long-waits.js'
 
@@ -27,28 +27,28 @@ const SOURCE_RESTARTED = 'stop us-east-1\nstart us-east-1\n'
 afterAll(runUtilitiesInProcess())
 
 test('after SIGKILL during a write, a resume from a file state finishes by syncUser', async () => {
-  await using site = await Site.open('cmu', FILE_STATE)
-  await killDuringFirstWrite(site)
+  await using workspace = await Workspace.open('cmu', FILE_STATE)
+  await killDuringFirstWrite(workspace)
 
-  expect((await runOnFleet(site.host(), 'status')).stdout).toContain(
+  expect((await runOnFleet(workspace.host(), 'status')).stdout).toContain(
     'The rotation of payments was killed',
   )
-  expect(await runOnFleet(site.host(), 'rotate:resume --yes')).toMatchObject({ exitCode: 0 })
-  expect(await site.passwords()).toEqual(ALL_NEW)
-  const [, clone] = (await site.fleet.state({ counters: true })).hsms
+  expect(await runOnFleet(workspace.host(), 'rotate:resume --yes')).toMatchObject({ exitCode: 0 })
+  expect(await workspace.passwords()).toEqual(ALL_NEW)
+  const [, clone] = (await workspace.fleet.state({ counters: true })).hsms
   expect(clone?.operations).toHaveProperty('insert', 1)
   expect(clone?.operations).not.toHaveProperty('change')
 })
 
 test('after SIGKILL during a write, a rollback waits, and restores the old password', async () => {
-  await using site = await Site.open('cloudhsm-cli')
-  await killDuringFirstWrite(site)
+  await using workspace = await Workspace.open('cloudhsm-cli')
+  await killDuringFirstWrite(workspace)
 
   const rollback = 'rotate:rollback --yes --events events.jsonl'
   using _ = skipLongWaits()
-  expect(await runOnFleet(site.host(), rollback)).toMatchObject({ exitCode: 0 })
-  expect(await site.passwords()).toEqual(ALL_OLD)
-  const types = (await site.events()).map(({ type }) => type)
+  expect(await runOnFleet(workspace.host(), rollback)).toMatchObject({ exitCode: 0 })
+  expect(await workspace.passwords()).toEqual(ALL_OLD)
+  const types = (await workspace.events()).map(({ type }) => type)
   expect(types.slice(0, types.indexOf('write'))).toContain('wait-ended')
 })
 
@@ -57,14 +57,17 @@ test.each([
   ['TERM', 'cmu'],
   ['HUP', 'cloudhsm-cli'],
 ] as const)('SIG%s to lockstep and to %s during a write undoes the stage', async (signal, utility) => {
-  await using site = await Site.open(utility, { 'before-change': STOP, 'after-change': START })
-  const { child, ended } = site.start(`${ROTATE} --json`)
-  site.duringFirstWrite(() => signalEveryProcess(Number(child.pid), signal))
+  await using workspace = await Workspace.open(utility, {
+    'before-change': STOP,
+    'after-change': START,
+  })
+  const { child, ended } = workspace.start(`${ROTATE} --json`)
+  workspace.duringFirstWrite(() => signalEveryProcess(Number(child.pid), signal))
 
-  await expectCleanPause(site, await ended)
-  expect(await site.passwords()).toEqual(ALL_OLD)
-  expect(await site.read('timeline')).toBe(SOURCE_RESTARTED)
-  const [source] = (await site.fleet.state({ counters: true })).hsms
+  await expectCleanPause(workspace, await ended)
+  expect(await workspace.passwords()).toEqual(ALL_OLD)
+  expect(await workspace.read('timeline')).toBe(SOURCE_RESTARTED)
+  const [source] = (await workspace.fleet.state({ counters: true })).hsms
   expect(source?.operations).toHaveProperty('change', 2)
 })
 
@@ -78,35 +81,44 @@ test.each([
     'before-change': `${STOP}; flock lock sh -c "kill -${signal} $PPID; sleep 600"; echo late >> timeline`,
     'after-change': `flock lock ${START}`,
   }
-  await using site = await Site.open('cloudhsm-cli', hooks)
+  await using workspace = await Workspace.open('cloudhsm-cli', hooks)
 
-  await expectCleanPause(site, await site.start(`${ROTATE} --json`, { detached: true }).ended)
-  expect(await site.read('timeline')).toBe(SOURCE_RESTARTED)
-  const [source] = (await site.fleet.state({ counters: true })).hsms
+  await expectCleanPause(
+    workspace,
+    await workspace.start(`${ROTATE} --json`, { detached: true }).ended,
+  )
+  expect(await workspace.read('timeline')).toBe(SOURCE_RESTARTED)
+  const [source] = (await workspace.fleet.state({ counters: true })).hsms
   expect(source?.operations).not.toHaveProperty('change')
 })
 
 test('a Ctrl-C that a wrapper passes on too counts only once', async () => {
   const hooks = { 'before-change': `${STOP}; kill -INT $PPID 0`, 'after-change': START }
-  await using site = await Site.open('cloudhsm-cli', hooks)
-  const { child, ended } = site.start(`${ROTATE} --json`, { detached: true, env: STOPPED_TIMER })
+  await using workspace = await Workspace.open('cloudhsm-cli', hooks)
+  const { child, ended } = workspace.start(`${ROTATE} --json`, {
+    detached: true,
+    env: STOPPED_TIMER,
+  })
   // Wait until lockstep has seen the first signal, or the two could arrive as one.
   child.stderr.on('data', (text: string) => {
     if (text.includes('Ctrl-C')) child.kill('SIGINT')
   })
 
-  await expectCleanPause(site, await ended)
-  expect(await site.read('timeline')).toBe(SOURCE_RESTARTED)
+  await expectCleanPause(workspace, await ended)
+  expect(await workspace.read('timeline')).toBe(SOURCE_RESTARTED)
 })
 
 test('an after-change that Ctrl-C has ended runs again, and no further stage begins', async () => {
   const pressOnce = 'if [ ! -e pressed ]; then touch pressed; kill -INT 0; exit 1; fi'
   const hooks = { 'before-change': STOP, 'after-change': `${pressOnce}; ${START}` }
-  await using site = await Site.open('cmu', hooks)
+  await using workspace = await Workspace.open('cmu', hooks)
 
-  await expectCleanPause(site, await site.start(`${ROTATE} --json`, { detached: true }).ended)
-  expect(await site.read('timeline')).toBe(SOURCE_RESTARTED)
-  expect(await site.passwords()).toEqual(SOURCE_FINISHED)
+  await expectCleanPause(
+    workspace,
+    await workspace.start(`${ROTATE} --json`, { detached: true }).ended,
+  )
+  expect(await workspace.read('timeline')).toBe(SOURCE_RESTARTED)
+  expect(await workspace.passwords()).toEqual(SOURCE_FINISHED)
 })
 
 test.each([
@@ -115,22 +127,25 @@ test.each([
 ] as const)('%s connects again before its write, if before-change has outlasted a connection', async (utility) => {
   const fault = '"$LOCKSTEP_NODE" "$SIMULATOR" fault unreachable --dir ..'
   const dropOnce = `if [ ! -e dropped ]; then touch dropped; ${fault}; ${fault} --off; fi`
-  await using site = await Site.open(utility, { 'before-change': dropOnce, 'after-change': START })
+  await using workspace = await Workspace.open(utility, {
+    'before-change': dropOnce,
+    'after-change': START,
+  })
 
-  const host = site.host({ SIMULATOR: projectPath('bin/lockstep-sim.js') })
+  const host = workspace.host({ SIMULATOR: projectPath('bin/lockstep-sim.js') })
   expect(await runOnFleet(host, `rotate:start ${TO_NEW} --events events.jsonl`)).toMatchObject({
     exitCode: 0,
   })
-  expect(await site.passwords()).toEqual(ALL_NEW)
+  expect(await workspace.passwords()).toEqual(ALL_NEW)
   // A write on the broken session would be repeated too, but with a warning.
-  expect((await site.events()).filter(({ type }) => type === 'warning')).toEqual([])
+  expect((await workspace.events()).filter(({ type }) => type === 'warning')).toEqual([])
 })
 
 test("a second Ctrl-C exits without waiting for the HSM's answer", async () => {
-  await using site = await Site.open('cloudhsm-cli')
-  await site.fleet.fault('die-after')
-  const { child, ended } = site.start(`${ROTATE} --json`)
-  site.duringFirstWrite(() => child.kill('SIGINT'))
+  await using workspace = await Workspace.open('cloudhsm-cli')
+  await workspace.fleet.fault('die-after')
+  const { child, ended } = workspace.start(`${ROTATE} --json`)
+  workspace.duringFirstWrite(() => child.kill('SIGINT'))
   // Signals that follow the first too closely don't count, so keep pressing.
   child.stderr.on('data', (text: string) => {
     if (!text.includes('Ctrl-C')) return
@@ -139,35 +154,38 @@ test("a second Ctrl-C exits without waiting for the HSM's answer", async () => {
   })
 
   expect(await ended).toMatchObject({ exitCode: 4, stdout: '' })
-  expect(await site.passwords()).toEqual(SOURCE_CHANGED)
+  expect(await workspace.passwords()).toEqual(SOURCE_CHANGED)
 })
 
 test("a rotation and its hook finish, and exit with 0, after the output's reader has left", async () => {
-  await using site = await Site.open('cloudhsm-cli', { 'after-change': 'echo started' })
-  const { child, ended } = site.start(ROTATE)
-  site.duringFirstWrite(() => {
+  await using workspace = await Workspace.open('cloudhsm-cli', { 'after-change': 'echo started' })
+  const { child, ended } = workspace.start(ROTATE)
+  workspace.duringFirstWrite(() => {
     child.stdout.destroy()
     child.stderr.destroy()
   })
 
   expect(await ended).toMatchObject({ exitCode: 0, stdout: '' })
-  expect(await site.passwords()).toEqual(ALL_NEW)
+  expect(await workspace.passwords()).toEqual(ALL_NEW)
 })
 
 /** Expects that a signal has paused the run between two stages, with nothing left to wait for. */
-async function expectCleanPause(site: Site, { exitCode, stdout }: ProgramExit): Promise<void> {
+async function expectCleanPause(
+  workspace: Workspace,
+  { exitCode, stdout }: ProgramExit,
+): Promise<void> {
   expect(JSON.parse(stdout)).toMatchObject({ outcome: 'paused', error: { code: 'INTERRUPTED' } })
   expect(exitCode).toBe(4)
   // A write that had lost its answer would still be in flight.
   const atRest = { lease: null, changing: null, inFlight: null }
-  expect(await site.states()).toMatchObject([atRest, atRest])
+  expect(await workspace.states()).toMatchObject([atRest, atRest])
 }
 
-async function killDuringFirstWrite(site: Site): Promise<void> {
-  const { child, ended } = site.start(ROTATE)
-  site.duringFirstWrite(() => child.kill('SIGKILL'))
+async function killDuringFirstWrite(workspace: Workspace): Promise<void> {
+  const { child, ended } = workspace.start(ROTATE)
+  workspace.duringFirstWrite(() => child.kill('SIGKILL'))
   expect(await ended).toMatchObject({ exitCode: null })
-  expect(await site.passwords()).toEqual(SOURCE_CHANGED)
+  expect(await workspace.passwords()).toEqual(SOURCE_CHANGED)
 }
 
 /**

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { tryOrNull } from '../../src/core/try-or-null.js'
 import { secretFinder } from '../harness/secret-search.js'
-import { FILE_STATE, PASSWORDS, ROTATE, Site } from '../harness/site.js'
+import { FILE_STATE, PASSWORDS, ROTATE, Workspace } from '../harness/workspace.js'
 import { descendantsOf } from './descendants.js'
 
 const findPasswords = secretFinder(Object.values(PASSWORDS))
@@ -13,7 +13,7 @@ test.each([
   ['cloudhsm-cli', FILE_STATE],
   ['cmu', {}],
 ] as const)('a rotation by %s puts no password in output, files or processes', async (utility, state) => {
-  await using site = await Site.open(utility, {
+  await using workspace = await Workspace.open(utility, {
     ...state,
     'after-change': 'env > hook.env',
     notify: ['command:(cat; env) >> messages.txt'],
@@ -21,27 +21,27 @@ test.each([
   // The list gets all that other accounts and programs on the host could have seen.
   const visibleTexts: { place: string; text: string }[] = []
   let pid = 0
-  site.onRequest(() => {
+  workspace.onRequest(() => {
     for (const { cmdline, environ } of descendantsOf(pid))
       visibleTexts.push({ place: cmdline, text: cmdline + environ })
-    visibleTexts.push(...readFiles(site.folder))
+    visibleTexts.push(...readFiles(workspace.folder))
   })
   async function run(line: string): Promise<number | null> {
-    const { child, ended } = site.start(line, { env: { DEBUG: '*' } })
+    const { child, ended } = workspace.start(line, { env: { DEBUG: '*' } })
     pid = Number(child.pid)
     const { exitCode, stdout, stderr } = await ended
-    visibleTexts.push({ place: line, text: stdout + stderr }, ...readFiles(site.folder))
+    visibleTexts.push({ place: line, text: stdout + stderr }, ...readFiles(workspace.folder))
     return exitCode
   }
 
   // A refused password is in the state once more, and an error is about it.
-  await site.fleet.fault('refuse-login', '--user=CU:app_crypto', '--region=eu-west-1')
+  await workspace.fleet.fault('refuse-login', '--user=CU:app_crypto', '--region=eu-west-1')
   expect(await run(`${ROTATE} ${LOGS}`)).toBe(4)
   await run('status --json')
-  await site.fleet.fault('refuse-login', '--off')
+  await workspace.fleet.fault('refuse-login', '--off')
   expect(await run(`rotate resume --yes --json ${LOGS}`)).toBe(0)
   expect(await run('check --admin-login --verbose --json --out check.html')).toBe(0)
-  expect(await site.passwords()).toEqual({ hsms: ['new', 'new'], secrets: ['new', 'new'] })
+  expect(await workspace.passwords()).toEqual({ hsms: ['new', 'new'], secrets: ['new', 'new'] })
 
   const leaks = visibleTexts.filter(({ text }) => findPasswords(text).length > 0)
   expect(leaks.map(({ place }) => place)).toEqual([])
@@ -58,19 +58,19 @@ test.each([
 })
 
 test("a run that fails early gives no child a password's variable, not even of a family with a mistake", async () => {
-  await using site = await Site.open('cloudhsm-cli', {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
     secret: 'missing',
     'state-key': 'env:KEY',
     notify: ['command:env > notify.env'],
   })
-  const file = join(site.folder, 'lockstep.yaml')
+  const file = join(workspace.folder, 'lockstep.yaml')
   const settings = JSON.parse(readFileSync(file, 'utf8'))
   settings.families.broken = { 'admin-password': 'env:OTHER' }
   writeFileSync(file, JSON.stringify(settings))
   const line = 'rotate start payments --yes --new-password env:NEW --current-password env:OLD'
   const env = { NEW: PASSWORDS.new, OLD: PASSWORDS.old, OTHER: PASSWORDS.admin, KEY: 'kept' }
-  expect((await site.run(line, env)).exitCode).toBe(3)
-  const inherited = readFileSync(join(site.folder, 'notify.env'), 'utf8')
+  expect((await workspace.run(line, env)).exitCode).toBe(3)
+  const inherited = readFileSync(join(workspace.folder, 'notify.env'), 'utf8')
   expect(findPasswords(inherited).length).toBe(0)
   expect(inherited.includes('KEY=kept')).toBe(true)
 })

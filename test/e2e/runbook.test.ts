@@ -13,7 +13,7 @@ import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { runLockstep, spawnProgram, startLockstep } from '../harness/lockstep.js'
 import { readSecretValue } from '../harness/read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from '../harness/simulator.js'
-import { Site } from '../harness/site.js'
+import { Workspace } from '../harness/workspace.js'
 import { AP, EU, US } from '../world/layout.js'
 import { startLockstepInTerminal } from './terminal.js'
 
@@ -128,15 +128,17 @@ test("the runbook's two commands take three families through an outage, and no a
 })
 
 test('a command that is killed stays in the record, with its timeline so far', async () => {
-  await using site = await Site.open('cloudhsm-cli', {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
     'after-change':
       'if [ -n "$KILL" ]; then until [[ $(< dr.json) == *published* ]]; do :; done; kill -9 $PPID; fi',
   })
-  await runOnFleet(site.host(), 'dr:failover --yes --lost us-east-1')
-  await runOnFleet(site.host(), 'rotate:start --yes --skip us-east-1')
-  expect((await site.run('dr failback --yes --out dr.json', { KILL: 'yes' })).exitCode).toBeNull()
-  await runOnFleet(site.host(), 'dr:failback --yes --take-over --out dr.json')
-  const { earlier, outcome } = recordSchema.parse(JSON.parse(await site.read('dr.json')))
+  await runOnFleet(workspace.host(), 'dr:failover --yes --lost us-east-1')
+  await runOnFleet(workspace.host(), 'rotate:start --yes --skip us-east-1')
+  expect(
+    (await workspace.run('dr failback --yes --out dr.json', { KILL: 'yes' })).exitCode,
+  ).toBeNull()
+  await runOnFleet(workspace.host(), 'dr:failback --yes --take-over --out dr.json')
+  const { earlier, outcome } = recordSchema.parse(JSON.parse(await workspace.read('dr.json')))
   expect([...earlier.map((run) => run.outcome), outcome]).toEqual(['unfinished', 'done'])
   expect(earlier[0]?.timeline.filter(({ type }) => type === 'write')).toHaveLength(1)
 })

@@ -1,15 +1,15 @@
 // What a person sees of the real program, on a terminal of 80 columns and 24 rows.
 import { expect, test } from '@jest/globals'
 import { expectAtAGlance } from '../assertions/screens.js'
-import { ROTATE, Site } from '../harness/site.js'
+import { ROTATE, Workspace } from '../harness/workspace.js'
 import { startLockstepInTerminal } from './terminal.js'
 
 test('a hook that fails keeps all its lines under its step, and the pause fits the screen', async () => {
-  await using site = await Site.open('cmu', {
+  await using workspace = await Workspace.open('cmu', {
     'before-change': 'if [ $LOCKSTEP_REGION = eu-west-1 ]; then seq 200; false; fi',
     'after-change': String.raw`printf 'half\rstarted'`,
   })
-  const shown = await show(site, ROTATE)
+  const shown = await show(workspace, ROTATE)
   const lines = Array.from({ length: 200 }, (_, at) => `    | ${at + 1}\n`).join('')
   expect(shown).toContain(`❯ Stage 2 of 2: eu-west-1\n  ❯ Stop applications\n${lines}  ✖ Stop`)
   expect(shown).toMatch(/✔ Set .*\n.*Published .*\n.*Start .*\n {4}\| started\n.*s of downtime/)
@@ -18,25 +18,25 @@ test('a hook that fails keeps all its lines under its step, and the pause fits t
 })
 
 test('after a kill, status and check fit the screen, and a resume claims no downtime that it missed', async () => {
-  await using site = await Site.open('cloudhsm-cli', {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
     'before-change': 'test -z "$KILL" || kill -9 $PPID',
     'after-change': 'true',
   })
-  await site.run(ROTATE, { KILL: 'yes' })
-  expectAtAGlance(await show(site, 'status'), /^✖ The rotation of payments was killed/)
-  expectAtAGlance(await show(site, 'check'), /^✖ payments isn't ready/)
-  const resumed = await show(site, 'rotate resume --yes')
+  await workspace.run(ROTATE, { KILL: 'yes' })
+  expectAtAGlance(await show(workspace, 'status'), /^✖ The rotation of payments was killed/)
+  expectAtAGlance(await show(workspace, 'check'), /^✖ payments isn't ready/)
+  const resumed = await show(workspace, 'rotate resume --yes')
   expect(resumed.match(/\S+(?= after .* of downtime)/g)).toEqual(['eu-west-1'])
   expect(resumed).toContain('✔ Rotated the password of app_crypto on 2 clusters')
 })
 
 test("a hook's prompt stays on the screen, and a pipe gets only the JSON", async () => {
-  await using site = await Site.open('cloudhsm-cli', {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
     'before-change': 'printf "Word for $LOCKSTEP_REGION: " > /dev/tty; read -r < /dev/tty',
     'after-change': 'echo started',
   })
   const args = [...ROTATE.split(' '), '--json']
-  const screen = startLockstepInTerminal(args, site.host(), '"$@" | cat > out.json', {
+  const screen = startLockstepInTerminal(args, workspace.host(), '"$@" | cat > out.json', {
     cols: 50,
     rows: 24,
   })
@@ -46,11 +46,11 @@ test("a hook's prompt stays on the screen, and a pipe gets only the JSON", async
   }
   await screen.ended
   expect(screen.text().match(/Stop applications\nWord for \S+ please\n {2}✔ Set/g)).toHaveLength(2)
-  expect(JSON.parse(await site.read('out.json')).outcome).toBe('done')
+  expect(JSON.parse(await workspace.read('out.json')).outcome).toBe('done')
 })
 
-async function show(site: Site, line: string): Promise<string> {
-  const screen = startLockstepInTerminal(line.split(' '), site.host())
+async function show(workspace: Workspace, line: string): Promise<string> {
+  const screen = startLockstepInTerminal(line.split(' '), workspace.host())
   await screen.ended
   return screen.text()
 }

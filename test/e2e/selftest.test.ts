@@ -25,59 +25,61 @@ const SELFTEST = 'selftest --admin-password env:ADMIN --out report.txt'
 
 describe.each(UTILITIES)('with %s', (utility) => {
   test('a selftest leaves nothing behind, and writes an anonymous report that replays', async () => {
-    const site = await openSite(utility)
-    const { exitCode, stdout } = await site.run(BOTH)
+    const workspace = await openWorkspace(utility)
+    const { exitCode, stdout } = await workspace.run(BOTH)
     // Two of CloudHSM CLI's tests need a person.
     expect(exitCode).toBe(utility === 'cmu' ? 0 : 3)
     expectScreen(`selftest-${utility}.txt`, stdout)
-    await site.expectNothingLeft()
+    await workspace.expectNothingLeft()
 
-    const text = site.readReport()
-    const identifiers = (await site.sim.state()).hsms.flatMap((hsm) => [
+    const text = workspace.readReport()
+    const identifiers = (await workspace.sim.state()).hsms.flatMap((hsm) => [
       hsm.hsmId,
       hsm.clusterId,
       hsm.eniIp,
     ])
-    for (const word of [...identifiers, site.sim.dir, 'TEST-', 'SIM-', 'arn:'])
+    for (const word of [...identifiers, workspace.sim.dir, 'TEST-', 'SIM-', 'arn:'])
       expect(text).not.toContain(word)
     expect(parseReport(text).names).toEqual(['admin', 'app_user', 'app'])
     await expectReplay(parseReport(text))
   })
 
   test('a false assumption makes only the commands unsafe that rest on it', async () => {
-    const site = await openSite(utility, { acceptsSamePassword: false })
-    const { exitCode, stdout } = await site.run(
+    const workspace = await openWorkspace(utility, { acceptsSamePassword: false })
+    const { exitCode, stdout } = await workspace.run(
       `${BOTH} --only same-password,failure-count,copy-user,unlock`,
     )
     expect(exitCode).toBe(6)
     expect(stdout).toMatch(/^rotate, repair.* not safe$/m)
     expect(stdout).toMatch(/^check +not proven$/m)
     expect(stdout).toMatch(utility === 'cmu' ? /^users verify +safe$/m : /^users sync +safe$/m)
-    await site.expectNothingLeft()
-    await expectReplay(parseReport(site.readReport()))
+    await workspace.expectNothingLeft()
+    await expectReplay(parseReport(workspace.readReport()))
   })
 
   test('without a clone, only the tests that copy are skipped', async () => {
-    const site = await openSite(utility)
-    const { exitCode, stdout } = await site.run(`${SOURCE} --region us-east-1 --region eu-west-1`)
+    const workspace = await openWorkspace(utility)
+    const { exitCode, stdout } = await workspace.run(
+      `${SOURCE} --region us-east-1 --region eu-west-1`,
+    )
     expect(exitCode).toBe(3)
     expect(stdout).toMatch(
       /Skipped copy-user, certificate(, copy-\w+)*, because no second --cluster/,
     )
-    await site.expectNothingLeft()
+    await workspace.expectNothingLeft()
   })
 
   test("a wrong admin's password costs one failed login, and proves nothing", async () => {
-    const site = await openSite(utility)
-    const { exitCode, stdout } = await site.run(BOTH, 'TEST-wrong-1')
+    const workspace = await openWorkspace(utility)
+    const { exitCode, stdout } = await workspace.run(BOTH, 'TEST-wrong-1')
     expect(exitCode).toBe(3)
     expect(stdout).not.toMatch(/ safe$/m)
-    const users = (await site.sim.state()).hsms.flatMap((hsm) => hsm.users)
+    const users = (await workspace.sim.state()).hsms.flatMap((hsm) => hsm.users)
     expect(Math.max(...users.map(({ failures }) => failures))).toBe(1)
   })
 
   test('a signal at any request to an HSM leaves nothing behind', async () => {
-    const site = await openSite(utility)
+    const workspace = await openWorkspace(utility)
     const only = utility === 'cmu' ? 'copy-user' : 'copy-shares'
     let canceled = 0
     for (let at = 1, requestsLeft = 0; requestsLeft <= 0; at += TEST_ALL ? 7 : 37) {
@@ -85,92 +87,94 @@ describe.each(UTILITIES)('with %s', (utility) => {
       using _ = onHsmRequest(
         () => void (--requestsLeft === 0 && process.emit('SIGTERM', 'SIGTERM')),
       )
-      const { stdout } = await site.run(`${BOTH} --only ${only}`)
+      const { stdout } = await workspace.run(`${BOTH} --only ${only}`)
       if (stdout.includes('Canceled')) canceled += 1
       expect(stdout).not.toContain('not safe')
-      await site.expectNothingLeft()
+      await workspace.expectNothingLeft()
     }
     expect(canceled).toBeGreaterThan(1)
   })
 })
 
 test('a signal while a secret has a replica leaves neither', async () => {
-  const site = await openSite('cmu')
+  const workspace = await openWorkspace('cmu')
   using _ = jest.spyOn(SecretTestbed.prototype, 'promote').mockImplementation(async () => {
     process.emit('SIGTERM', 'SIGTERM')
   })
-  expect((await site.run(`${BOTH} --only promotion`)).stdout).toContain('Canceled')
-  await site.expectNothingLeft()
+  expect((await workspace.run(`${BOTH} --only promotion`)).stdout).toContain('Canceled')
+  await workspace.expectNothingLeft()
 })
 
 test("a clone that isn't named is never contacted", async () => {
-  const site = await openSite('cmu')
-  await site.sim.fault('unreachable', '--region', 'eu-west-1')
-  const { stdout } = await site.run(`${SOURCE} --only copy-user --json`)
+  const workspace = await openWorkspace('cmu')
+  await workspace.sim.fault('unreachable', '--region', 'eu-west-1')
+  const { stdout } = await workspace.run(`${SOURCE} --only copy-user --json`)
   const outcomes = JSON.parse(stdout).tests.map(({ outcome }: { outcome: string }) => outcome)
   expect(outcomes).toEqual(['passed', 'passed', 'skipped'])
 })
 
 test('a syncUser that copies no password makes users sync unsafe', async () => {
-  const site = await openSite('cmu', { syncUserExisting: 'ignore' })
-  expect((await site.run(`${BOTH} --only copy-user`)).stdout).toMatch(/^users sync +not safe$/m)
+  const workspace = await openWorkspace('cmu', { syncUserExisting: 'ignore' })
+  expect((await workspace.run(`${BOTH} --only copy-user`)).stdout).toMatch(
+    /^users sync +not safe$/m,
+  )
 })
 
 test("a utility that lockstep doesn't understand ends the tests, and still gives a report", async () => {
-  const site = await openSite('cloudhsm-cli', { cliQuorumsNeedLogin: true })
-  const { exitCode, stdout } = await site.run(BOTH)
+  const workspace = await openWorkspace('cloudhsm-cli', { cliQuorumsNeedLogin: true })
+  const { exitCode, stdout } = await workspace.run(BOTH)
   expect(exitCode).toBe(6)
   expectScreen('selftest-failed.txt', stdout)
-  await expectReplay(parseReport(site.readReport()))
+  await expectReplay(parseReport(workspace.readReport()))
 })
 
 test("a secret that can't be deleted is named, and no further one is created", async () => {
-  const site = await openSite('cmu')
-  await site.sim.fault('action-denied', '--action', 'DeleteSecret')
-  const { exitCode, stdout } = await site.run(`${BOTH} --only read-lag`)
-  const leftovers = await listSecrets(site.sim)
+  const workspace = await openWorkspace('cmu')
+  await workspace.sim.fault('action-denied', '--action', 'DeleteSecret')
+  const { exitCode, stdout } = await workspace.run(`${BOTH} --only read-lag`)
+  const leftovers = await listSecrets(workspace.sim)
   expect(exitCode).toBe(6)
   expect(leftovers).toHaveLength(1)
   expect(stdout).toContain(`delete the secret ${leftovers[0]}`)
 })
 
 test('after a write without an answer, the screen says that a user may be left', async () => {
-  const site = await openSite('cmu')
-  await site.sim.fault('drop', '--operation', 'create')
-  const { exitCode, stdout } = await site.run(`${SOURCE} --only admin`)
+  const workspace = await openWorkspace('cmu')
+  await workspace.sim.fault('drop', '--operation', 'create')
+  const { exitCode, stdout } = await workspace.run(`${SOURCE} --only admin`)
   expect(exitCode).toBe(6)
   expect(stdout).toContain('test users may be left')
   expect(stdout).not.toContain('not safe')
 })
 
 test("an HSM that is joining during the cleanup isn't called clean", async () => {
-  const site = await openSite('cloudhsm-cli')
+  const workspace = await openWorkspace('cloudhsm-cli')
   const { reset } = HsmTestbed.prototype
   using _ = jest.spyOn(HsmTestbed.prototype, 'reset').mockImplementation(async function (
     this: HsmTestbed,
   ) {
-    await site.sim.fault(...JOINING)
+    await workspace.sim.fault(...JOINING)
     return reset.call(this)
   })
-  const { exitCode, stdout } = await site.run(`${SOURCE} --only admin`)
-  await site.sim.fault(...JOINING, '--off')
-  expect(JSON.stringify(await site.sim.state())).toContain('selftest_')
+  const { exitCode, stdout } = await workspace.run(`${SOURCE} --only admin`)
+  await workspace.sim.fault(...JOINING, '--off')
+  expect(JSON.stringify(await workspace.sim.state())).toContain('selftest_')
   expect(stdout).toContain('test users may be left')
   expect(exitCode).toBe(6)
 })
 
 test("AWS's silence doesn't make a command unsafe", async () => {
-  const site = await openSite('cmu')
+  const workspace = await openWorkspace('cmu')
   using _ = jest
     .spyOn(AwsSecret.prototype, 'requireWritable')
     .mockRejectedValue(new LockstepError('AWS_UNREACHABLE', 'no answer'))
-  expect((await site.run(`${SOURCE} --only empty-write,permissions`)).exitCode).toBe(3)
+  expect((await workspace.run(`${SOURCE} --only empty-write,permissions`)).exitCode).toBe(3)
 })
 
 test('a report has no transcript if a mask would give the password away', async () => {
-  const site = await openSite('cmu')
-  await site.run(`${SOURCE} --only admin`, 'cloudhsm')
-  expect(Object.keys(parseReport(site.readReport()))).toEqual([
+  const workspace = await openWorkspace('cmu')
+  await workspace.run(`${SOURCE} --only admin`, 'cloudhsm')
+  expect(Object.keys(parseReport(workspace.readReport()))).toEqual([
     'simulated',
     'utility',
     'versions',
@@ -179,19 +183,26 @@ test('a report has no transcript if a mask would give the password away', async 
 })
 
 test('the plan warns of a cluster that lockstep.yaml has', async () => {
-  const site = await openSite('cmu')
+  const workspace = await openWorkspace('cmu')
   const payments = { source: 'us-east-1/cluster-aaaaaaaaaaa', users: ['app'], state: 'file:state' }
-  writeFileSync(join(site.sim.dir, 'lockstep.yaml'), JSON.stringify({ families: { payments } }), {
-    mode: 0o600,
-  })
-  const { stderr } = await site.run(`${BOTH} --only connect,empty-secret`)
+  writeFileSync(
+    join(workspace.sim.dir, 'lockstep.yaml'),
+    JSON.stringify({ families: { payments } }),
+    {
+      mode: 0o600,
+    },
+  )
+  const { stderr } = await workspace.run(`${BOTH} --only connect,empty-secret`)
   expectScreen('selftest-plan.txt', stderr.replace(/selftest_\w{8}/, 'selftest_0123abcd'))
 })
 
 test('a replay notices another answer, and another command', async () => {
-  const site = await openSite('cloudhsm-cli', { cliLineEditor: 'asks-cursor', cliLogNoise: 1 })
-  await site.run(`${SOURCE} --only admin`)
-  const text = site.readReport()
+  const workspace = await openWorkspace('cloudhsm-cli', {
+    cliLineEditor: 'asks-cursor',
+    cliLogNoise: 1,
+  })
+  await workspace.run(`${SOURCE} --only admin`)
+  const text = workspace.readReport()
   await expectReplay(parseReport(text))
   for (const [from, to] of [
     ['"users"', '"people"'],
@@ -203,7 +214,7 @@ test('a replay notices another answer, and another command', async () => {
 })
 
 test('a person is asked for the manual steps, and after Ctrl-C is told how to undo them', async () => {
-  const { sim, host, readReport } = await openSite('cloudhsm-cli', {
+  const { sim, host, readReport } = await openWorkspace('cloudhsm-cli', {
     posesAsAws: true,
     cliConfigOption: false,
   })
@@ -238,7 +249,7 @@ test('a person is asked for the manual steps, and after Ctrl-C is told how to un
 })
 
 /** Starts a simulator with these switches, and returns helpers that run a selftest on it. */
-async function openSite(utility: UtilityName, behaviour = {}) {
+async function openWorkspace(utility: UtilityName, behaviour = {}) {
   const { sim } = await startFleet(utility, { behaviour })
   async function readAll() {
     const users = (await sim.state()).hsms.map((hsm) => hsm.users)

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { secretFinder } from './secret-search.js'
-import { PASSWORDS } from './site.js'
+import { PASSWORDS } from './workspace.js'
 
 const findPasswords = secretFinder(Object.values(PASSWORDS))
 

@@ -48,7 +48,7 @@ function withClone(clone: Partial<ClusterLayout>, layout: Layout = {}): Layout {
 }
 
 function workingRegions(world: World): string[] {
-  return world.settings.regions.filter((region) => world.works(region))
+  return world.settings.regions.filter((region) => world.acceptsPublished(region))
 }
 
 /** Returns the writes that the last run has reported, such as `us-east-1 changePswd`. */
@@ -180,7 +180,7 @@ describe('a rotation', () => {
     for (let version = 1; version < 100; version++) world.overwriteSecret(EU, FIRST_PASSWORD)
     const { error } = await world.change('rotate')
     expect(error?.message).toContain('at most 100 versions')
-    expect(ALL.filter((region) => world.runs(region))).toEqual([US, AP])
+    expect(ALL.filter((region) => world.applicationsWork(region))).toEqual([US, AP])
   })
 
   test.each([

@@ -49,7 +49,7 @@ describe('secrets as people have them', () => {
       /put-secret-value .* --secret-string '(.*)'$/.exec(commandsIn(remedy).join()) ?? []
     for (const region of ALL) world.cloud.write(region, world.secretOf(), empty)
     await world.change('rotate')
-    expect(world.works(EU)).toBe(true)
+    expect(world.acceptsPublished(EU)).toBe(true)
   })
 
   test("each Region's secret can have a name of its own", async () => {

@@ -106,7 +106,7 @@ test.each([
     } = await world.run(readStatus)
     const isEverywhere = [US, EU].every(
       (region) =>
-        world.runs(region) &&
+        world.applicationsWork(region) &&
         world
           .credentialsOf(region, last?.generation)
           .some(({ password }) => world.hsms.accept(USER, password, region)),

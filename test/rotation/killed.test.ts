@@ -33,9 +33,9 @@ test("a person isn't asked to take over, but still waits for a write in flight",
   using _ = onSameHost()
   await world.change('rollback')
   await world.time.pass(RESPONSE_TIMEOUT_MS)
-  expect(world.runs(US)).toBe(true)
+  expect(world.applicationsWork(US)).toBe(true)
   const plans = world.plans.slice(-1)
-  expect(plans[0]?.wait).not.toBeNull()
+  expect(plans[0]?.wait?.durationMs).toBeGreaterThan(0)
   expect(planQuestion(plans)).not.toMatch(/take over/i)
   expect(textOf(renderPlans(plans).flat())).toMatch(/before-change is still running/)
 })
@@ -48,7 +48,7 @@ test('a job waits until the lease has expired', async () => {
   expect(message).toEqual(expect.stringContaining('payments was killed'))
   await world.time.pass(DAY)
   await startJob(world).result()
-  expect(world.runs(US)).toBe(true)
+  expect(world.applicationsWork(US)).toBe(true)
 })
 
 test('a check needs attention for the stopped Region, and logs in only in the others', async () => {
@@ -79,7 +79,7 @@ test('a failback needs no --take-over for a lease that was left in the lost Regi
   const { next } = await world.run(readStatus)
   expect(commandsIn(next)).toEqual(['lockstep dr failback payments'])
   await world.run((family) => failBackOne(family, { confirm }))
-  expect(world.runs(US)).toBe(true)
+  expect(world.applicationsWork(US)).toBe(true)
 })
 
 test('--all stops no other family while the killed run has a Region stopped', async () => {

@@ -20,7 +20,7 @@ import { rotatedWorld, World } from '../world/world.js'
 const TYPO = new Secret('TEST-mistyped')
 const EMPTY_ANSWER = new Secret('')
 const TYPED_ADMIN = { adminPasswords: [{ clusterId: null, source: PROMPT_SOURCE }] }
-const AT_A_TERMINAL = { asksForCurrent: true }
+const AT_A_TERMINAL = { promptsForCurrentPassword: true }
 
 describe.each([false, true])("the admin's typed password, with admin-state: %s", (secondAdmin) => {
   test('is asked for again after a typo', async () => {

@@ -42,7 +42,7 @@ describe('--due', () => {
     await world.time.pass(MINUTE)
     expect(await runJob(world)).toBe('done')
     expect(countPasswordsSet(world)).toBe(1)
-    expect([US, EU, AP].every((region) => world.works(region))).toBe(true)
+    expect([US, EU, AP].filter((region) => !world.acceptsPublished(region))).toEqual([])
   })
 
   test("a job doesn't rotate if another has done so since it read the state", async () => {
@@ -81,7 +81,7 @@ describe('--due', () => {
         .fill([`before-change ${US}`, `after-change ${US}`])
         .flat(),
     )
-    expect([US, EU, AP].every((region) => world.works(region))).toBe(true)
+    expect([US, EU, AP].filter((region) => !world.acceptsPublished(region))).toEqual([])
   })
 
   test('a job repeats a failed after-change without another new password', async () => {

@@ -25,12 +25,12 @@ function stoppedStages(world: World): string[] {
 }
 
 function runningRegions(world: World): string[] {
-  return ALL.filter((region) => world.runs(region))
+  return ALL.filter((region) => world.applicationsWork(region))
 }
 
 describe('the AWS credentials', () => {
   function expireIn(region: string, family: FamilyContext): void {
-    family.aws.renewCredentials = async (scope) => {
+    family.aws.renewAwsCredentials = async (scope) => {
       if (scope.region === region) throw new LockstepError('AWS_SIGN_IN_FAILED', 'expired')
       return Infinity
     }
@@ -56,7 +56,7 @@ describe('the AWS credentials', () => {
     const world = await rotatedWorld(layout)
     const before = world.published(EU)
     const { error } = await world.run((family) => {
-      family.aws.renewCredentials = async ({ region }) =>
+      family.aws.renewAwsCredentials = async ({ region }) =>
         region === EU ? minutes * MINUTE : Infinity
       return change(family, 'rotate', { confirm: world.confirm })
     })

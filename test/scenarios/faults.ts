@@ -140,7 +140,7 @@ function restartApplications({ world, random, log, checker }: Scenario): void {
   const region = random.pick(world.settings.regions)
   const published = world.published(region)
   log.add(`applications start in ${region}`)
-  if (!world.works(region)) checker.excuse(region)
+  if (!world.acceptsPublished(region)) checker.excuse(region)
   world.applications.start(region, published)
 }
 

@@ -179,7 +179,7 @@ export class KeyChecker {
       // Exception "unshared-keys": keys aren't compared on a cluster that refuses the applications'
       // user.
       const names = this.#publishedNames(region).filter(
-        (name) => this.world.works(region) && !hasRefusal(this.world, hsm, name),
+        (name) => this.world.acceptsPublished(region) && !hasRefusal(this.world, hsm, name),
       )
       needed.set(hsm, keysSeenBy(names, hsm))
     }

@@ -1,7 +1,7 @@
 // Simulates the work that lockstep leaves to the owners of keys. They do it only when a screen asks
 // for it.
 
-import type { Step } from '../../src/core/errors/step.js'
+import type { Step } from '../../src/core/steps/step.js'
 import { stepText } from '../assertions/screens.js'
 import { isTwin, keysSeenBy, namesWithPassword } from './key-checker.js'
 import type { Scenario } from './scenario.js'

@@ -1,9 +1,9 @@
 import { renderPlan } from '../../src/cli/views/plan.js'
-import { LockstepCommand } from '../../src/core/errors/command.js'
 import { LockstepError } from '../../src/core/errors/errors.js'
-import type { Step } from '../../src/core/errors/step.js'
 import type { RegionName } from '../../src/core/ids.js'
 import type { Credential } from '../../src/core/model/password.js'
+import { LockstepCommand } from '../../src/core/steps/command.js'
+import type { Step } from '../../src/core/steps/step.js'
 import { includesCredential } from '../../src/family/secrets/credentials.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { again, stepText, textOf } from '../assertions/screens.js'
@@ -239,7 +239,7 @@ async function takeStep(
 ): Promise<Claims | Error | null> {
   const { world, checker, runs } = scenario
   const working = world.settings.regions
-    .filter((region) => world.works(region) && !world.state(region)?.changing?.stopped)
+    .filter((region) => world.acceptsPublished(region) && !world.state(region)?.changing?.stopped)
     .map((region) => ({ region, published: world.published(region) }))
   const manualCredentials = findManualCredentials(scenario)
   const [hooksBefore, runsBefore] = [world.hooks.length, runs.length]

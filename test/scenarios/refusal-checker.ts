@@ -116,7 +116,7 @@ export class RefusalChecker {
     const name = isAdminName(user) && this.world.settings.adminState ? ADMIN_STATE : STATE
     const users = this.world.state(region, name)?.clusters[clusterId as ClusterId]?.users
     const record = users?.[`${isAdminName(user) ? 'CO' : 'CU'}:${user}`]
-    const refusal = this.#isUnstored(user)
+    const refusal = this.#isRestartOnlyUndo(user)
       ? record?.refusedAsAdmin
       : record?.refused.find((entry) => entry.password === password?.reveal())
     return refusal !== undefined && (refusal.hsms?.some((id) => hsmIds.includes(id)) ?? true)
@@ -125,7 +125,7 @@ export class RefusalChecker {
   #isSameCredential(a: Call, b: Call): boolean {
     return (
       isSameUser(a, b) &&
-      (this.#isUnstored(a.user) || a.password?.reveal() === b.password?.reveal())
+      (this.#isRestartOnlyUndo(a.user) || a.password?.reveal() === b.password?.reveal())
     )
   }
 
@@ -133,7 +133,7 @@ export class RefusalChecker {
    * Tells whether a user is an admin whose passwords no state stores. Without `admin-state`,
    * lockstep can't tell an admin's passwords apart, so they all count as one.
    */
-  #isUnstored(user: string | undefined): boolean {
+  #isRestartOnlyUndo(user: string | undefined): boolean {
     return isAdminName(user) && !this.world.settings.adminState
   }
 }

@@ -85,7 +85,7 @@ export class Scenario {
         // --retry.
         family.io.rerun = (added) =>
           line.command === 'job' || (line.retry && added?.['retry'])
-            ? { type: 'rejected' }
+            ? { type: 'flag-not-allowed' }
             : again(added)
         const result = await runCommand(this, family, line, plans).catch((error: Error) => error)
         if (process.state === 'killed') return result

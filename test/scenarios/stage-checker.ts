@@ -1,7 +1,7 @@
 import { drawLines } from '../../src/cli/render/lines.js'
 import { renderPlan } from '../../src/cli/views/plan.js'
-import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import type { RunEvent } from '../../src/core/io/io.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
 import { includesCredentials } from '../../src/family/secrets/credentials.js'
 import { IN_FLIGHT_WRITES } from '../../src/rotation/apply/waits.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
@@ -204,7 +204,7 @@ export class StageChecker {
 
   #works(region: string): boolean {
     const isReachable = this.world.hsms.in(region).every((hsm) => hsm.isReachable)
-    return isReachable && !this.facts.isExcused(region) && this.world.works(region)
+    return isReachable && !this.facts.isExcused(region) && this.world.acceptsPublished(region)
   }
 
   /** Names the stage that lockstep.yaml gives a Region. */

@@ -2,11 +2,11 @@
 // printed step blindly. No step may come twice with the same result, and nobody may get locked.
 
 import { parseUser } from '../../src/cli/users-command.js'
-import { type FlagValues, formatCommand, LockstepCommand } from '../../src/core/errors/command.js'
 import { catchExpected, hasCode, LockstepError } from '../../src/core/errors/errors.js'
-import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
-import type { Step } from '../../src/core/errors/step.js'
 import type { Io } from '../../src/core/io/io.js'
+import { type FlagValues, formatCommand, LockstepCommand } from '../../src/core/steps/command.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
+import type { Step } from '../../src/core/steps/step.js'
 import { Secret } from '../../src/core/text/secret.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import { PROMPT_SOURCE } from '../../src/family/settings/password-source.js'
@@ -238,7 +238,7 @@ class Person {
       askYesNo: async () => false,
       rerun: (added: FlagValues = {}) =>
         added['retry']
-          ? { type: 'rejected' }
+          ? { type: 'flag-not-allowed' }
           : { type: 'command', command: new LockstepCommand(name, { ...flags, ...added }) },
     }
   }

@@ -76,7 +76,7 @@ describe('users verify', () => {
     await world.change('rotate')
     world.hsms.setPassword(USER, FIRST_PASSWORD)
     const { next } = await verify(world, FIRST_PASSWORD, FAMILY_USER)
-    expect(world.works(US)).toBe(false)
+    expect(world.acceptsPublished(US)).toBe(false)
     expect(commandsIn(next)).toEqual(['lockstep check payments'])
   })
 
@@ -85,7 +85,7 @@ describe('users verify', () => {
     await world.change('rotate')
     world.hsms.setPassword(USER, OTHER_PASSWORD)
     const { next } = await verify(world, OTHER_PASSWORD, FAMILY_USER)
-    expect(world.works(US)).toBe(true)
+    expect(world.acceptsPublished(US)).toBe(true)
     expect(stepText(next)).toEqual(expect.stringContaining('only a rotation'))
   })
 
@@ -96,7 +96,7 @@ describe('users verify', () => {
     const { next } = await verify(world, FIRST_PASSWORD, FAMILY_USER)
     expect(commandsIn(next).at(-1)).toBe('lockstep repair payments')
     await world.change('repair')
-    expect(world.works(US)).toBe(true)
+    expect(world.acceptsPublished(US)).toBe(true)
   })
 
   test("an admin's name needs no role", async () => {

@@ -229,7 +229,7 @@ describe("users sync of a family's user", () => {
       sync(world, { user: { type: 'CU', name: 'APP_crypto' }, from, to: [to] }),
     )
     expect(commandsIn(error.remedy)).toContain('lockstep repair payments')
-    expect(world.works(US)).toBe(true)
+    expect(world.acceptsPublished(US)).toBe(true)
     expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
   })
 
@@ -246,7 +246,7 @@ describe("users sync of a family's user", () => {
     world.hsms.deleteUser(USER, EU)
     expect(await refusalCodeOf(world, { user: FAMILY_USER })).toBe('USER_NOT_ROTATABLE')
     await sync(world, { user: FAMILY_USER, to: [EU] })
-    expect(world.works(EU)).toBe(true)
+    expect(world.acceptsPublished(EU)).toBe(true)
   })
 
   test("a first rotation during the question isn't undone", async () => {
@@ -262,7 +262,7 @@ describe("users sync of a family's user", () => {
       }),
     )
     expect(error.code).toBe('USER_NOT_ROTATABLE')
-    expect(world.works(US)).toBe(true)
+    expect(world.acceptsPublished(US)).toBe(true)
   })
 
   test("a damaged state doesn't pass for an empty one", async () => {

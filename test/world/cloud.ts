@@ -96,7 +96,7 @@ export class Cloud {
       listEnabledRegions: async () => this.regions,
       isSimulated: async () => !this.hsms.fleet.switches.posesAsAws,
       variablesForHook: async () => ({}),
-      renewCredentials: async () => Infinity,
+      renewAwsCredentials: async () => Infinity,
       uninterrupted: (work) => work(),
     }
   }

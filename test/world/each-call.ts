@@ -25,9 +25,9 @@ export async function atEachCall(
   layout: Layout,
   play: (world: World, nth: number) => Promise<void>,
 ): Promise<void> {
-  const calm = await rotatedWorld(layout)
-  await calm.change('rotate')
-  for (const nth of callNumbers(calm)) await play(await rotatedWorld(layout), nth)
+  const baseline = await rotatedWorld(layout)
+  await baseline.change('rotate')
+  for (const nth of callNumbers(baseline)) await play(await rotatedWorld(layout), nth)
 }
 
 /**

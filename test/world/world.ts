@@ -53,7 +53,7 @@ type RunOptions = Parameters<typeof openFamily>[2] & { readonly skewMs?: number 
  * world.calls.at({ name: 'replicate', region: EU }, 'kill-after')
  * await world.startChange('rotate').stopped()
  * await world.change('repair', { takeOver: true })
- * expect(world.works(EU)).toBe(true)
+ * expect(world.acceptsPublished(EU)).toBe(true)
  */
 export class World {
   readonly calls = new Calls()
@@ -181,7 +181,7 @@ export class World {
   }
 
   /** Tells whether a Region has published something, and all its HSMs accept that. */
-  works(region: string): boolean {
+  acceptsPublished(region: string): boolean {
     const published = this.published(region)
     return (
       published.length > 0 &&
@@ -190,7 +190,7 @@ export class World {
   }
 
   /** Tells whether a Region's applications are running, with passwords that all its HSMs accept. */
-  runs(region: string): boolean {
+  applicationsWork(region: string): boolean {
     const credentials = this.applications.running.get(region)
     return (
       credentials?.every(({ user, password }) => this.hsms.accept(user.name, password, region)) ??

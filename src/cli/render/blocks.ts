@@ -5,11 +5,11 @@
 // Every screen has the same shape: a `Headline` with the verdict, a `Table`, the problems, and last
 // the next step. `paragraphs` puts an empty line between these parts.
 
-import type { AnyCommand } from '../../core/errors/command.js'
 import type { Detail } from '../../core/errors/errors.js'
 import { Message } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
-import { stepLines } from '../../core/errors/step.js'
+import type { AnyCommand } from '../../core/steps/command.js'
+import type { Step } from '../../core/steps/step.js'
+import { stepLines } from '../../core/steps/step.js'
 import type { Text, Tone } from './style.js'
 
 /** A part of a screen. A text is one line, which a narrow terminal wraps. */

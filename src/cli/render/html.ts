@@ -1,9 +1,9 @@
 // The building blocks of the HTML pages. `markup` escapes every value that goes into a page.
 
-import { formatCommand, isCommand } from '../../core/errors/command.js'
-import type { GlobalFlags } from '../../core/errors/global-flags.js'
-import { NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
 import { sha256 } from '../../core/sha256.js'
+import { formatCommand, isCommand } from '../../core/steps/command.js'
+import type { GlobalFlags } from '../../core/steps/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../core/steps/global-flags.js'
 import { formatDay } from '../../core/text/format.js'
 import { printable } from '../../core/text/printable.js'
 import { VERSION } from '../../core/version.js'

@@ -2,9 +2,9 @@
 
 import { styleText } from 'node:util'
 import stringWidth from 'fast-string-width'
-import { formatCommand, isCommand } from '../../core/errors/command.js'
 import { formatDetail, Listing, Quotation } from '../../core/errors/errors.js'
-import type { GlobalFlags } from '../../core/errors/global-flags.js'
+import { formatCommand, isCommand } from '../../core/steps/command.js'
+import type { GlobalFlags } from '../../core/steps/global-flags.js'
 import { formatRelative } from '../../core/text/format.js'
 import { printable } from '../../core/text/printable.js'
 import type { Block, Row } from './blocks.js'

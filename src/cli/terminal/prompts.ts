@@ -2,8 +2,8 @@
 
 import { createInterface } from 'node:readline/promises'
 import { catchExpected, LockstepError } from '../../core/errors/errors.js'
-import { NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
 import type { AskSecretOptions } from '../../core/io/io.js'
+import { NO_GLOBAL_FLAGS } from '../../core/steps/global-flags.js'
 import { printable } from '../../core/text/printable.js'
 import { Secret } from '../../core/text/secret.js'
 import { formatForStream } from '../render/lines.js'

@@ -1,7 +1,7 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
 import { LockstepError, Message } from '../../core/errors/errors.js'
-import { type GlobalFlags, NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
 import type { AskSecretOptions, Io, RunEvent } from '../../core/io/io.js'
+import { type GlobalFlags, NO_GLOBAL_FLAGS } from '../../core/steps/global-flags.js'
 import { printable } from '../../core/text/printable.js'
 import type { Secret } from '../../core/text/secret.js'
 import type { PlanSummary } from '../../rotation/model/change.js'
@@ -63,7 +63,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
 
   constructor(
     readonly signal: AbortSignal,
-    readonly rerun: NonNullable<Io['rerun']> = () => ({ type: 'hidden' }),
+    readonly rerun: NonNullable<Io['rerun']> = () => ({ type: 'unsafe-to-print' }),
   ) {
     super()
     // Every HSM session and AWS call listens to this signal, so lift Node's limit on listeners.

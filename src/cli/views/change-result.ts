@@ -1,15 +1,15 @@
 // How a change of passwords has ended, worded for the last screen and for notifications.
 
 import { hasCode, type LockstepError } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
 import { summarizeUsers } from '../../core/model/hsm-user.js'
+import type { Step } from '../../core/steps/step.js'
 import { formatDay, formatList } from '../../core/text/format.js'
 import { isRefusing } from '../../family/regions/condition.js'
 import type { RegionStatus, Status } from '../../family/regions/status.js'
 import { regionsWhere } from '../../family/regions/status.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import { exitCodeFor } from '../../family/results/command-result.js'
-import type { ChangingKind } from '../../family/state/document.js'
+import type { UnfinishedChangeKind } from '../../family/state/document.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { formatTargetCount } from '../../hsm/api/target.js'
 import type { ChangeResult, PlanSummary } from '../../rotation/model/change.js'
@@ -23,7 +23,7 @@ import { problemsOf } from './findings.js'
 import { CHANGE_NAMES, DELIBERATE_PAUSES, passwordCell, problemsOfStatus } from './status.js'
 
 /** How the verdict begins for each kind of change that has ended. */
-const VERBS: Record<ChangingKind, string> = {
+const VERBS: Record<UnfinishedChangeKind, string> = {
   rotate: 'Rotated',
   rollback: 'Rolled back',
   repair: 'Set and verified',
@@ -129,7 +129,7 @@ function wasApplied(result: CommandResult | ChangeResult): result is AppliedChan
  * Returns the kind of change that a screen names. A resume is a repair, but it's named after the
  * change that it finishes.
  */
-function kindOf({ kind, finishes }: PlanSummary): ChangingKind {
+function kindOf({ kind, finishes }: PlanSummary): UnfinishedChangeKind {
   if (kind === 'rotate' || kind === 'admins') return 'rotate'
   return kind === 'rollback' ? kind : (finishes ?? 'repair')
 }

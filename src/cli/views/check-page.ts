@@ -2,8 +2,8 @@
 // below that.
 
 import type { FamilyCheck } from '../../check/check-family.js'
-import type { GlobalFlags } from '../../core/errors/global-flags.js'
 import { userName } from '../../core/model/hsm-user.js'
+import type { GlobalFlags } from '../../core/steps/global-flags.js'
 import { formatDay, formatDuration, formatMinute } from '../../core/text/format.js'
 import { mostUrgentStep } from '../../family/next-step/several-families.js'
 import type { Row } from '../render/blocks.js'

@@ -1,6 +1,6 @@
-import { ExternalCommand, LockstepCommand } from '../../core/errors/command.js'
-import type { Step } from '../../core/errors/step.js'
 import { activeHsms, type Cluster, flagsForClones, isCold } from '../../core/model/cluster.js'
+import { ExternalCommand, LockstepCommand } from '../../core/steps/command.js'
+import type { Step } from '../../core/steps/step.js'
 import { pluralize } from '../../core/text/format.js'
 import { type Discovery, formatRegionFailures } from '../../discovery/discover.js'
 import type { Block } from '../render/blocks.js'

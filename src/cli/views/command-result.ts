@@ -1,6 +1,6 @@
 // The last screen of a change, for one family or for several, and each family's notification.
 
-import type { Step } from '../../core/errors/step.js'
+import type { Step } from '../../core/steps/step.js'
 import { mostUrgentStep } from '../../family/next-step/several-families.js'
 import type { Notice } from '../../family/notify/notify.js'
 import type { CommandResult } from '../../family/results/command-result.js'

@@ -2,10 +2,10 @@
 // which may be a misplaced password.
 
 import type { Command, Config } from '@oclif/core'
-import { ExternalCommand, LockstepCommand } from '../../core/errors/command.js'
 import { LockstepError, Message } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
-import { stepLines } from '../../core/errors/step.js'
+import { ExternalCommand, LockstepCommand } from '../../core/steps/command.js'
+import type { Step } from '../../core/steps/step.js'
+import { stepLines } from '../../core/steps/step.js'
 import { closestMatches, formatList } from '../../core/text/format.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs } from '../render/blocks.js'

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { groupBy } from '../../core/collections.js'
-import type { Step } from '../../core/errors/step.js'
+import type { Step } from '../../core/steps/step.js'
 import { pluralize, shortenList } from '../../core/text/format.js'
 import type { Finding } from '../../family/results/findings.js'
 import type { Block } from '../render/blocks.js'

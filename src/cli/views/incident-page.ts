@@ -1,8 +1,8 @@
 // The HTML page for auditors that `dr failover` and `dr failback` write to `--out`.
 
 import { groupBy } from '../../core/collections.js'
-import { ExternalCommand } from '../../core/errors/command.js'
 import { Message } from '../../core/errors/errors.js'
+import { ExternalCommand } from '../../core/steps/command.js'
 import {
   formatDuration,
   formatList,

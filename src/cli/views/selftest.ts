@@ -2,8 +2,8 @@
 
 import { groupBy } from '../../core/collections.js'
 import { Message } from '../../core/errors/errors.js'
-import { type Step, stepLines } from '../../core/errors/step.js'
 import { formatCluster } from '../../core/model/cluster.js'
+import { type Step, stepLines } from '../../core/steps/step.js'
 import { formatList, pluralize, shortenList } from '../../core/text/format.js'
 import { COMMAND_GROUPS, UnexpectedResultError } from '../../selftest/assumption.js'
 import type { ManualStep } from '../../selftest/hsm-testbed.js'

@@ -14,7 +14,7 @@ import type {
   Status,
 } from '../../family/regions/status.js'
 import { STATES_WORST_FIRST } from '../../family/regions/status.js'
-import type { ChangingKind } from '../../family/state/document.js'
+import type { UnfinishedChangeKind } from '../../family/state/document.js'
 import type { StatusWithStep } from '../../status/status-report.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs, problem, Table, warnings } from '../render/blocks.js'
@@ -25,7 +25,7 @@ import { shortCallerName } from './history.js'
 import { renderSteps } from './step.js'
 
 /** What screens call each kind of change that can be unfinished. */
-export const CHANGE_NAMES: Record<ChangingKind, string> = {
+export const CHANGE_NAMES: Record<UnfinishedChangeKind, string> = {
   rotate: 'rotation',
   rollback: 'rollback',
   repair: 'repair',

@@ -1,7 +1,7 @@
 // The next step, with which a screen ends.
 
 import { distinctBy } from '../../core/collections.js'
-import type { Step } from '../../core/errors/step.js'
+import type { Step } from '../../core/steps/step.js'
 import { uncapitalize } from '../../core/text/format.js'
 import type { Block } from '../render/blocks.js'
 import { joinText, paint } from '../render/style.js'

@@ -12,7 +12,7 @@ import {
   yesFlag,
 } from '../../cli/flags.js'
 import { KEYS_VIEW, keyPlanHeadline, renderKeyPlan } from '../../cli/views/keys.js'
-import { LockstepCommand } from '../../core/errors/command.js'
+import { LockstepCommand } from '../../core/steps/command.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import { syncKeys } from '../../key-sync/sync-keys.js'
 

@@ -11,9 +11,9 @@ import {
 import { hasTerminal } from '../../cli/terminal/prompts.js'
 import { changeView } from '../../cli/views/change-result.js'
 import { changeJson } from '../../cli/views/plan-notes.js'
-import type { FlagValues } from '../../core/errors/command.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import type { RerunResult } from '../../core/io/io.js'
+import type { FlagValues } from '../../core/steps/command.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
 import { rotateAll } from '../../rotation/rotate-all.js'
 import { runChange } from '../../rotation/run-change.js'
@@ -77,7 +77,7 @@ export default class RotateStart extends ChangeCommand {
       currentPasswords: flags['current-password'],
     })
     return this.change(args.family, flags, (family, request) =>
-      runChange(family, kind, { ...request, asksForCurrent: hasTerminal() }),
+      runChange(family, kind, { ...request, promptsForCurrentPassword: hasTerminal() }),
     )
   }
 
@@ -85,9 +85,10 @@ export default class RotateStart extends ChangeCommand {
   protected override rerun(added: FlagValues = {}): RerunResult {
     const { all, due } = this.#flags ?? {}
     const excludedFlags = due ? NOT_FOR_JOBS : FOR_ONE_ROTATION
-    if ((all || due) && excludedFlags.some((name) => name in added)) return { type: 'rejected' }
+    if ((all || due) && excludedFlags.some((name) => name in added))
+      return { type: 'flag-not-allowed' }
     // With `--all`, the command would also rotate the families that have just been rotated.
-    return all ? { type: 'hidden' } : super.rerun(added)
+    return all ? { type: 'unsafe-to-print' } : super.rerun(added)
   }
 
   async #rotateAll(name: string | undefined, flags: StartFlags): Promise<object> {
@@ -99,7 +100,7 @@ export default class RotateStart extends ChangeCommand {
     const results = await rotateAll(families, {
       ...request,
       due: flags.due,
-      asksForCurrent: hasTerminal(),
+      promptsForCurrentPassword: hasTerminal(),
       onEnd: (result) => this.notify(result, changeView()),
     })
     await this.finish(results, changeView())

@@ -1,8 +1,8 @@
+import type { Step } from '../steps/step.js'
+import { joinSteps } from '../steps/step.js'
 import { shortenList } from '../text/format.js'
 import { printable } from '../text/printable.js'
 import { redactAndTruncate } from '../text/redactor.js'
-import type { Step } from './step.js'
-import { joinSteps } from './step.js'
 
 /** The program's exit codes. */
 export const EXIT = {
@@ -220,7 +220,7 @@ export class LockstepError extends Error {
   }
 
   /** Returns a copy of this error, of the same class, whose remedy goes on with this step. */
-  withRemedy(step: string | Step | null): this {
+  appendRemedy(step: string | Step | null): this {
     if (step === null) return this
     const copy = new LockstepError(this.code, this.text, null, this.cause)
     Object.setPrototypeOf(copy, Object.getPrototypeOf(this))

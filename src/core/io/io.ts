@@ -1,8 +1,8 @@
-import type { FlagValues, LockstepCommand } from '../errors/command.js'
-import { formatFlags } from '../errors/command.js'
 import { catchExpected, type ErrorCode, hasCode, type Message } from '../errors/errors.js'
-import type { Step } from '../errors/step.js'
 import type { ClusterId, HsmId, RegionName } from '../ids.js'
+import type { FlagValues, LockstepCommand } from '../steps/command.js'
+import { formatFlags } from '../steps/command.js'
+import type { Step } from '../steps/step.js'
 import type { Secret } from '../text/secret.js'
 
 /**
@@ -40,7 +40,7 @@ export interface Io {
   /**
    * Returns this run's own command with these flags added, and without `--yes` and `--retry`. A
    * flag whose value is false is removed. If this method is missing, the command counts as
-   * `hidden`.
+   * `unsafe-to-print`.
    */
   rerun?(added?: FlagValues): RerunResult
 }
@@ -49,9 +49,9 @@ export interface Io {
 export type RerunResult =
   | { readonly type: 'command'; readonly command: LockstepCommand }
   /** The command doesn't accept the added flags, or this run has had its one `--retry`. */
-  | { readonly type: 'rejected' }
+  | { readonly type: 'flag-not-allowed' }
   /** The flags would work, but the command line isn't safe to print or to paste. */
-  | { readonly type: 'hidden' }
+  | { readonly type: 'unsafe-to-print' }
 
 /** Options for `Io.askSecret`. */
 export interface AskSecretOptions {
@@ -70,9 +70,9 @@ export interface AskSecretOptions {
  * @param purpose the start of the sentence, for example `Go on without hsm-343golkf4hq`
  */
 export function rerunStep(io: Io, purpose: string, added?: FlagValues): Step | null {
-  const rerun = io.rerun?.(added) ?? { type: 'hidden' }
+  const rerun = io.rerun?.(added) ?? { type: 'unsafe-to-print' }
   if (rerun.type === 'command') return { instruction: `${purpose}:`, command: rerun.command }
-  if (rerun.type === 'rejected' || added === undefined) return null
+  if (rerun.type === 'flag-not-allowed' || added === undefined) return null
   return { instruction: `${purpose}: add ${formatFlags(added).join(' ')}.` }
 }
 

@@ -1,6 +1,6 @@
 import { distinctBy } from '../collections.js'
-import { LockstepCommand } from '../errors/command.js'
 import { LockstepError, Message } from '../errors/errors.js'
+import { LockstepCommand } from '../steps/command.js'
 import { type Cluster, formatCluster } from './cluster.js'
 
 /**

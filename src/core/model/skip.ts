@@ -20,7 +20,7 @@ export class Skip {
   /** Combines the values of a repeated `--skip`. */
   static combine(parts: readonly Skip[] = []): Skip {
     return new Skip(
-      parts.flatMap(({ named }) => named),
+      parts.flatMap(({ explicitRegions }) => explicitRegions),
       parts.flatMap(({ hsms }) => hsms),
       parts.flatMap(({ lost }) => lost),
     )
@@ -31,37 +31,37 @@ export class Skip {
 
   /**
    * Creates a `Skip` from its parts.
-   * @param named the Regions that the command was told to leave alone
+   * @param explicitRegions the Regions that the command was told to leave alone
    * @param lost the Regions that the family has failed over from
    */
   constructor(
-    readonly named: readonly RegionName[],
+    readonly explicitRegions: readonly RegionName[],
     readonly hsms: readonly HsmId[],
     readonly lost: readonly RegionName[] = [],
   ) {
-    this.regions = [...new Set([...lost, ...named])]
+    this.regions = [...new Set([...lost, ...explicitRegions])]
   }
 
   /**
    * The Regions and then the HSMs, for the `--skip` of a printed command. Lost Regions need none.
    */
-  get names(): string[] {
+  get flagValues(): string[] {
     return [...this.withoutRegions(this.lost).regions, ...this.hsms]
   }
 
   /** Returns a copy that also leaves these Regions alone. */
   withRegions(regions: readonly RegionName[]): Skip {
-    return new Skip([...this.named, ...regions], this.hsms, this.lost)
+    return new Skip([...this.explicitRegions, ...regions], this.hsms, this.lost)
   }
 
   /** Returns a copy in which exactly these Regions are lost. */
   withLost(lost: readonly RegionName[]): Skip {
-    return new Skip(this.named, this.hsms, lost)
+    return new Skip(this.explicitRegions, this.hsms, lost)
   }
 
   /** Returns a copy that no longer leaves these Regions alone. */
   withoutRegions(regions: readonly RegionName[]): Skip {
     const isKept = (region: RegionName) => !regions.includes(region)
-    return new Skip(this.named.filter(isKept), this.hsms, this.lost.filter(isKept))
+    return new Skip(this.explicitRegions.filter(isKept), this.hsms, this.lost.filter(isKept))
   }
 }

@@ -34,7 +34,7 @@ export function rememberPassword(password: string): void {
 
 /**
  * Replaces every password that this process knows with `[secret]`, and cuts the text after `length`
- * characters. It does both at once, because a password that has been cut can't be found any more.
+ * characters. It does both together, because a password that has been cut can't be found any more.
  *
  * Masking has limits. If a password is an ordinary word, a reader may guess it from where the mask
  * stands in quoted text. An attacker who can write a secret can hide a word by making it the

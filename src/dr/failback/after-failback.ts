@@ -10,7 +10,7 @@ import {
 } from '../../family/next-step/advice.js'
 import { adviseRotation, canRotate } from '../../family/next-step/change-advice.js'
 import { chooseAdvice } from '../../family/next-step/choose-advice.js'
-import type { StepInputs } from '../../family/next-step/facts.js'
+import type { AdviceInputs } from '../../family/next-step/facts.js'
 import type { ChangeResult } from '../../rotation/model/change.js'
 
 /** The largest number of keys that a step names in `--except`. */
@@ -37,7 +37,7 @@ export class UnsyncedKeysError extends LockstepError {
  * failback knows more: which keys are missing, and that the traffic hasn't moved back yet.
  */
 export function adviceAfterFailback(
-  inputs: StepInputs,
+  inputs: AdviceInputs,
   { outcome, error, findings }: Pick<ChangeResult, 'outcome' | 'error' | 'findings'>,
 ): Advice | null {
   const advice = chooseAdvice(inputs)
@@ -71,7 +71,7 @@ export function adviceAfterFailback(
  * Advises a rotation if the keys' owner can't log in. That gives the inactive user a password, which
  * the next failback brings to the other Regions.
  */
-function adviceForRefusedKeyOwner(inputs: StepInputs, error: UnsyncedKeysError): Advice | null {
+function adviceForRefusedKeyOwner(inputs: AdviceInputs, error: UnsyncedKeysError): Advice | null {
   const remaining = {
     ...inputs,
     regions: inputs.regions.filter((region) => !inputs.returned.includes(region)),

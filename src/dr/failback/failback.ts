@@ -13,8 +13,9 @@ import { isoTime } from '../../core/io/clock.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { Families } from '../../family/context/families.js'
 import type { FamilyContext } from '../../family/context/family.js'
+import type { FailbackAction } from '../../family/next-step/advice.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
-import { readRegions } from '../../family/regions/read-family.js'
+import { readRegionsWaitingForLost } from '../../family/regions/read-family.js'
 import { lostRegions, outageOf, readableRegions } from '../../family/regions/region.js'
 import { computeStatus, type Status, unfinishedKindIn } from '../../family/regions/status.js'
 import {
@@ -55,8 +56,10 @@ interface FailbackPlan extends Pick<RecoveryResult, 'lost' | 'interrupted'> {
 
 /**
  * Brings the lost Regions back: gives them the password and the keys, starts their applications if
- * it had to stop them, and ends the outage. It doesn't stop a working Region that has the traffic.
- * If the missing keys can't be copied, it pauses, and the family stays failed over.
+ * it had to stop them, and ends the outage. If the family has stages, it leaves the working Regions
+ * that have the traffic running. Without stages, all Regions must have the same password, so it may
+ * stop those too, and its plan warns of that. If the missing keys can't be copied, it pauses, and
+ * the family stays failed over.
  *
  * A dry run can't list the missing keys, because that needs logins. So with `--yes`, keys that were
  * deleted during the outage come back before anyone has seen the list.
@@ -87,7 +90,7 @@ async function planFailback(
   skip: Skip,
   request: FailbackRequest,
 ): Promise<FailbackPlan | null> {
-  const allRegions = await readRegions(family, skip)
+  const allRegions = await readRegionsWaitingForLost(family, skip)
   const regions = readableRegions(allRegions)
   const outage = outageOf(regions)
   if (outage === null) {
@@ -106,16 +109,26 @@ async function planFailback(
       `you have skipped every Region that ${family.settings.name} has lost`,
     )
 
-  const flags = { skip: skip.names, except: request.except, 'no-keys': request.keys === false }
+  const action: FailbackAction = {
+    type: 'dr failback',
+    skip: skip.flagValues,
+    except: request.except,
+    withoutKeys: request.keys === false,
+  }
   // The usual remedy is a repair, which would leave a lost Region out.
   const [damage] = regions.flatMap(({ state }) => family.states.damageError(state) ?? [])
   if (damage && !request.takeOver) {
-    const command = family.command('dr failback', { ...flags, 'take-over': true })
+    const command = family.command('dr failback', {
+      skip: action.skip,
+      except: action.except,
+      'no-keys': action.withoutKeys,
+      'take-over': true,
+    })
     const instruction = "Rebuild it from the other Regions' states:"
     throw new LockstepError(damage.code, damage.text, { instruction, command })
   }
   const rejoin = new FailbackRejoin(outage, returning, request)
-  const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, rejoin, flags })
+  const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, rejoin, action })
   const plan = await planChange(family, kind, { ...request, skip }, allRegions)
   return { plan, rejoin, lost: outage.lost, interrupted: unfinishedKindIn(regions) }
 }

@@ -1,9 +1,9 @@
 // The change that `dr failback` makes: a repair of the Regions that have returned, and of those
 // that are cold or down. Any other Region may have all the traffic, and is left alone even if it's
-// behind.
+// behind. The exception is a family without stages, whose Regions must all have the same password.
 
 import { LockstepError } from '../../core/errors/errors.js'
-import type { FailbackFlags } from '../../family/next-step/facts.js'
+import type { FailbackAction } from '../../family/next-step/advice.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { outageOf } from '../../family/regions/region.js'
 import { isUpToDate } from '../../family/regions/status.js'
@@ -15,7 +15,7 @@ import {
   type ChangeContext,
   conditionInChange,
   type DesiredPasswords,
-  type ListedRegion,
+  type RegionWithUsers,
   storedHistory,
 } from '../../rotation/model/change-context.js'
 import type { ChangeKind, RejoinHandler } from '../../rotation/model/change-kind.js'
@@ -27,13 +27,13 @@ interface FailbackOptions extends RepairOptions {
   /** The outage that `rejoin` ends. */
   readonly outage: Outage
   readonly rejoin: RejoinHandler
-  /** The flags with which a step repeats this failback. */
-  readonly flags: FailbackFlags
+  /** The action with which a step repeats this failback. */
+  readonly action: FailbackAction
 }
 
 /** Returns the kind of change that ends one outage. */
 export function failbackKind(options: FailbackOptions): ChangeKind {
-  const { outage, rejoin, flags } = options
+  const { outage, rejoin, action } = options
   const repair = repairKind(options)
   return {
     ...repair,
@@ -48,7 +48,8 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
         )
       repair.requireReady(context, given)
     },
-    needsNoChange: (context, listed, choice) => needsNoChange(context, listed, choice, options),
+    needsNoChange: (context, listed, desiredPasswords) =>
+      needsNoChange(context, listed, desiredPasswords, options),
     remedyForUnusableRegion(context, unusable) {
       const { name, mayBeLost } = unusable
       if (!mayBeLost || !rejoin.returning.includes(name))
@@ -58,7 +59,7 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
     },
     chooseAdvice: adviceAfterFailback,
     // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
-    toRepeat: { kind: 'failback', flags },
+    rerunAfterPause: { kind: 'failback', action },
     rejoin,
   }
 }
@@ -70,15 +71,15 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
  */
 function needsNoChange(
   context: ChangeContext,
-  listed: ListedRegion,
-  choice: DesiredPasswords,
+  listed: RegionWithUsers,
+  desiredPasswords: DesiredPasswords,
   { rejoin, currentPasswords = [] }: FailbackOptions,
 ): boolean {
   const { family } = context
   const { region, clusters } = listed
-  // If a family was never rotated, its secrets' password needs no adoption, unless a person asks
-  // for one.
-  const history = currentPasswords.length > 0 ? choice.history : storedHistory(context)
+  // Go by the stored history, so that a family that was never rotated counts as up to date. Only
+  // with `--current-password` does the password that this run would adopt count too.
+  const history = currentPasswords.length > 0 ? desiredPasswords.history : storedHistory(context)
   if (lacksWorkingLogin(context, listed)) return false
   const { needsRepair } = CONDITIONS[conditionInChange(context, listed)]
   if (clusters.length === 0 || rejoin.returning.includes(region.name))

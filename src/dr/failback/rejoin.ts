@@ -14,9 +14,9 @@
 
 import { distinctBy } from '../../core/collections.js'
 import { Listing, LockstepError, Message, Quotation } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
+import type { Step } from '../../core/steps/step.js'
 import { formatList, pluralize } from '../../core/text/format.js'
 import { UntrustedText } from '../../core/text/printable.js'
 import type { MissingKey } from '../../family/keys/compare-keys.js'
@@ -81,7 +81,7 @@ export class FailbackRejoin implements RejoinHandler {
   async beforeStart(run: RejoinContext, region: RegionName): Promise<void> {
     const plan = await this.#planKeySync(run)
     if (plan && [...plan.missing, ...plan.unshared].some(({ to }) => to.region === region))
-      await this.#requireKeysCopied(plan, [region])
+      await this.#copyKeysOrThrow(plan, [region])
   }
 
   /**
@@ -102,9 +102,9 @@ export class FailbackRejoin implements RejoinHandler {
         `no login has shown that ${unverified.region.name} works`,
       )
     const plan = await this.#planKeySync(run)
-    const { findings = [], error } = plan ? await this.#requireKeysCopied(plan, plan.to) : {}
+    const { findings = [], error } = plan ? await this.#copyKeysOrThrow(plan, plan.to) : {}
     if (error) throw error
-    const coldFindings = this.#reportRegionsColdAgain(remaining)
+    const coldFindings = this.#findingsForColdRegions(remaining)
 
     // The returning Regions are written first. One may have an open outage from before, which would
     // otherwise take effect again if this run were killed between the writes.
@@ -130,7 +130,7 @@ export class FailbackRejoin implements RejoinHandler {
    * verified password in its state, so there is no finding if lockstep has never stored the
    * family's password.
    */
-  #reportRegionsColdAgain(regions: readonly RegionSnapshot[]): Finding[] {
+  #findingsForColdRegions(regions: readonly RegionSnapshot[]): Finding[] {
     const findings = new Findings(null)
     for (const { region, clusters } of this.copiesKeys ? regions : []) {
       const { document } = region.state
@@ -182,7 +182,7 @@ export class FailbackRejoin implements RejoinHandler {
    * Copies a plan's keys, and throws unless these Regions have got theirs. Keys that are newer than
    * the plan are only findings, since applications may never stop making them.
    */
-  async #requireKeysCopied(
+  async #copyKeysOrThrow(
     plan: KeySyncPlan,
     regions: readonly RegionName[],
   ): Promise<KeySyncResult> {
@@ -193,10 +193,10 @@ export class FailbackRejoin implements RejoinHandler {
     if (unsyncedKeys.length === 0) return sync
     if (sync.error) throw sync.error
     if (sync.outcome === 'declined') {
-      // Only the person knows which of these keys was the reason, so no step may leave any out.
+      // We don't know which key made the person decline, so the next step can't fill in `--except`.
       const message = describeUnsyncedKeys('you declined to copy', missing)
       const instruction = 'If a key was deleted on purpose, add --except with its label.'
-      throw new UnsyncedKeysError(message, null).withRemedy({ instruction })
+      throw new UnsyncedKeysError(message, null).appendRemedy({ instruction })
     }
 
     const reasons = distinctBy(unsyncedKeys, ({ reason }) => String(reason)).flatMap(
@@ -210,7 +210,7 @@ export class FailbackRejoin implements RejoinHandler {
       describeUnsyncedKeys("lockstep couldn't copy", unsyncedKeys).withDetails(...reasons),
       references,
       plan.missing.some((gap) => references.includes(gap.key.reference) && lacksOwner(plan, gap)),
-    ).withRemedy(remedyForUnsyncedKeys(plan, unsyncedKeys))
+    ).appendRemedy(remedyForUnsyncedKeys(plan, unsyncedKeys))
   }
 }
 

@@ -9,8 +9,8 @@ import {
 } from '../../core/errors/errors.js'
 import { type HsmId, isHsmId } from '../../core/ids.js'
 import { waitFor } from '../../core/io/wait.js'
-import { DESIRED_HSMS, inactiveHsmError, inactiveHsms } from '../../core/model/active.js'
 import { activeHsms, type Cluster, formatCluster } from '../../core/model/cluster.js'
+import { DESIRED_HSMS, inactiveHsmError, inactiveHsms } from '../../core/model/cluster-health.js'
 import { Skip } from '../../core/model/skip.js'
 import { formatDuration } from '../../core/text/format.js'
 import type { FamilyContext } from '../../family/context/family.js'
@@ -112,7 +112,7 @@ async function createHsm(
     if (failure.code !== 'AWS_DENIED' || !member.roleArn?.endsWith('/lockstep-rotate'))
       throw failure
     // The Terraform module keeps this permission from that role, because the jobs assume it too.
-    throw failure.withRemedy('To create HSMs, add --role-name lockstep-recovery.')
+    throw failure.appendRemedy('To create HSMs, add --role-name lockstep-recovery.')
   }
 }
 

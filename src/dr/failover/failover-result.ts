@@ -6,8 +6,8 @@ import {
   type RegionHealth,
   readableRegionsByName,
 } from '../../check/region-health.js'
-import { joinSteps } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
+import { joinSteps } from '../../core/steps/step.js'
 import { formatList } from '../../core/text/format.js'
 import type { RunFacts } from '../../family/next-step/facts.js'
 import { nextStep } from '../../family/next-step/next-step.js'
@@ -17,7 +17,7 @@ import {
   Findings,
   mergeFindings,
   needingManualFix,
-  needsOf,
+  requiredChangesOf,
   sortBySeverity,
   withNextStep,
 } from '../../family/results/findings.js'
@@ -42,8 +42,11 @@ export interface FailoverResult extends RecoveryResult {
  * Returns the Region to suggest for `--start`, if a family has only cold Regions left and none was
  * to be started. The Region must have a backup, and one that also has a cluster is preferred.
  */
-export function findRegionToStart({ regions, toStart }: FamilyFailover): RegionName | undefined {
-  if (toStart.length > 0 || !regions.every(({ hsms }) => hsms === 0)) return undefined
+export function findRegionToStart({
+  regions,
+  regionsToStart,
+}: FamilyFailover): RegionName | undefined {
+  if (regionsToStart.length > 0 || !regions.every(({ hsms }) => hsms === 0)) return undefined
   const withBackup = regions.filter(({ backupAt }) => backupAt !== null)
   return (withBackup.find(({ create }) => create.length === 0) ?? withBackup[0])?.region
 }
@@ -57,17 +60,18 @@ export function concludeFailover(
   run: FamilyFailover,
   suggested: readonly RegionName[],
 ): FailoverResult {
-  const { family, skip, checked, regions, toStart, started, repairs, interrupted } = run
-  const candidates = [...toStart, findRegionToStart(run)]
+  const { family, skip, checked, regions, regionsToStart, startResults, repairs, interrupted } = run
+  const candidates = [...regionsToStart, findRegionToStart(run)]
   const needsCluster = regions.some(
     (remaining) => candidates.includes(remaining.region) && remaining.create.length > 0,
   )
-  const changed = repairs.some((repair) => repair.changed) || started.some(({ hasSent }) => hasSent)
+  const changed =
+    repairs.some((repair) => repair.changed) || startResults.some(({ hasSent }) => hasSent)
   const change = repairs.findLast((repair) => 'status' in repair) ?? null
   const failover = {
     family: family.settings.name,
     outcome: outcomeOf(run, changed, needsCluster),
-    error: [...repairs, ...started].find(({ error }) => error !== null)?.error ?? null,
+    error: [...repairs, ...startResults].find(({ error }) => error !== null)?.error ?? null,
     changed,
     lost: skip.lost,
     interrupted,
@@ -89,18 +93,18 @@ export function concludeFailover(
 }
 
 function outcomeOf(
-  { request, checked, starts, started, repairs }: FamilyFailover,
+  { request, checked, startPlans, startResults, repairs }: FamilyFailover,
   changed: boolean,
   needsCluster: boolean,
 ): FailoverResult['outcome'] {
   const unfinishedOutcome = repairs.find(
     (repair) => repair.error !== null || !repair.changed,
   )?.outcome
-  const isInterrupted = started.some(({ error }) => error?.code === 'INTERRUPTED')
+  const isInterrupted = startResults.some(({ error }) => error?.code === 'INTERRUPTED')
   if (unfinishedOutcome === 'paused' || isInterrupted) return 'paused'
   if (unfinishedOutcome !== undefined) return changed ? 'partial' : unfinishedOutcome
-  if (starts.length > started.length) return request.dryRun ? 'planned' : 'declined'
-  if (needsCluster || started.some(({ error }) => error)) return 'partial'
+  if (startPlans.length > startResults.length) return request.dryRun ? 'planned' : 'declined'
+  if (needsCluster || startResults.some(({ error }) => error)) return 'partial'
   if (repairs.some(({ findings }) => findings.length > 0)) return 'partial'
   const runningRegions = checked.filter(({ hsmCount }) => hsmCount !== 0)
   const allWork =
@@ -158,19 +162,23 @@ function stepFacts(
     'If one Region is in the way, add --skip with its name to repair the others first.'
   const canSkip = error !== null && brokenRegions.length > 1
   const addedRegions = findRegionToStart(run) ? suggested : []
-  const isUnstarted = run.starts.length > run.started.length
+  const isUnstarted = run.startPlans.length > run.startResults.length
   const start = [...new Set([...(request.start ?? []), ...addedRegions])]
   return {
-    seen: observationsOfChecks(checked),
-    needs: needsOf(findings),
+    observations: observationsOfChecks(checked),
+    requiredChanges: requiredChangesOf(findings),
     blockerRemedy: canSkip ? joinSteps(remedy, { instruction }) : remedy,
     failover: {
       isDone: outcome === 'done',
       lacksPassword:
         error === null &&
         (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
-      startable: needsCluster ? [] : [...addedRegions, ...(isUnstarted ? run.toStart : [])],
-      rerunFlags: { lost: [...new Set([...request.lost, ...skip.lost])], start, skip: skip.names },
+      startable: needsCluster ? [] : [...addedRegions, ...(isUnstarted ? run.regionsToStart : [])],
+      rerunFlags: {
+        lost: [...new Set([...request.lost, ...skip.lost])],
+        start,
+        skip: skip.flagValues,
+      },
     },
   }
 }

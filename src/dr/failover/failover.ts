@@ -28,7 +28,11 @@ export async function failOver(
   requireStartable(families, request.start ?? [])
   // Check all families first, so that repairing one can't delay the news that another works.
   const outcomes = await families.readEach(async (family, skip) =>
-    FamilyFailover.check(family, await withLostRegions(family, skip, request), request),
+    FamilyFailover.recordOutageAndCheck(
+      family,
+      await withLostRegions(family, skip, request),
+      request,
+    ),
   )
   const runs = withoutErrors(outcomes.map(({ result }) => result))
   const isAnyLost = request.lost.length > 0 || runs.some(({ skip }) => skip.lost.length > 0)
@@ -38,14 +42,14 @@ export async function failOver(
   }
 
   const batch = await planBatch(families, async (family) => runOf(family)?.planRepair() ?? null)
-  const starts = runs.flatMap((run) => run.starts)
+  const starts = runs.flatMap((run) => run.startPlans)
   const isConfirmed =
     batch.summaries.length + starts.length > 0 &&
     (await request.confirm(batch.summaries, starts)) &&
     !request.dryRun
   await families.changeEach(async (family) => runOf(family)?.repair(batch, isConfirmed))
   if (isConfirmed) {
-    // All clusters start at once, and each only once, however many families share it.
+    // All clusters start in parallel, and each only once, however many families share it.
     const startsByCluster = new Map<string, Promise<ClusterStartResult>>()
     for (const run of runs)
       run.beginStart((cluster) =>
@@ -71,7 +75,7 @@ async function withLostRegions(
   request: FailoverRequest,
 ): Promise<Skip> {
   family.states.allowForeign()
-  family.admins?.states.allowForeign()
+  family.adminContext?.states.allowForeign()
   const namedRegions = family.settings.regions.filter((region) => request.lost.includes(region))
   const lost = namedRegions.length > 0 ? namedRegions : (await readFamily(family, skip)).skip.lost
   if (lost.length === 0 && request.lost.length === 0 && !request.all) throw nothingLostError()

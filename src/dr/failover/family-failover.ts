@@ -11,8 +11,8 @@ import {
 } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
-import { inactiveHsms } from '../../core/model/active.js'
 import { activeHsms } from '../../core/model/cluster.js'
+import { inactiveHsms } from '../../core/model/cluster-health.js'
 import { Skip } from '../../core/model/skip.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import type { KeyListing } from '../../family/keys/compare-keys.js'
@@ -21,7 +21,7 @@ import type { CommandResult, FailedResult } from '../../family/results/command-r
 import { toCommandResult } from '../../family/results/command-result.js'
 import type { ClusterSettings } from '../../family/settings/settings.js'
 import { includedRegions } from '../../family/settings/skip.js'
-import { type ChangingKind, storedReason } from '../../family/state/document.js'
+import { storedReason, type UnfinishedChangeKind } from '../../family/state/document.js'
 import { lacksUser } from '../../hsm/users/listed-users.js'
 import type { BatchPlan } from '../../rotation/batch-plan.js'
 import { replanAndApply } from '../../rotation/batch-plan.js'
@@ -45,8 +45,8 @@ import { chooseRegionsToStart, planStart, type StartPlan } from './start-plan.js
 /** What `dr failover` was asked to do. `retry` and `takeOver` matter only for a repair. */
 export interface FailoverRequest extends ChangeRequest {
   /**
-   * The Regions that the operator declares lost. lockstep never calls them. A family that has none
-   * of them keeps those of its last failover.
+   * The Regions that the operator declares lost. lockstep never calls them. If none of them belongs
+   * to a family, that family's lost Regions stay as they were.
    */
   readonly lost: readonly RegionName[]
   /** The cold Regions to start. */
@@ -71,15 +71,15 @@ export interface FailoverRequest extends ChangeRequest {
  */
 export class FamilyFailover {
   /** The kind of change that the first check has found unfinished, if any. */
-  readonly interrupted: ChangingKind | null
+  readonly interrupted: UnfinishedChangeKind | null
   /** The Regions that `--start` applies to in this family. */
-  readonly toStart: readonly RegionName[]
+  readonly regionsToStart: readonly RegionName[]
   /** The plan for each cold cluster to start. */
-  readonly starts: StartPlan[] = []
+  readonly startPlans: StartPlan[] = []
   /** The repair of the Regions with HSMs, and then that of the started ones, as far as they ran. */
   readonly repairs: (ChangeResult | FailedResult)[] = []
-  /** How each of `starts` has ended. Empty before `summarize`, and if they weren't confirmed. */
-  started: readonly ClusterStartResult[] = []
+  /** How each of `startPlans` has ended. Empty before `summarize`, and if they weren't confirmed. */
+  startResults: readonly ClusterStartResult[] = []
   /** The result for each remaining Region. Empty before `summarize`. */
   regions: readonly RemainingRegion[] = []
   #pendingStarts: Promise<ClusterStartResult[]> = Promise.resolve([])
@@ -91,7 +91,7 @@ export class FamilyFailover {
    * cold ones that were asked for.
    * @throws {LockstepError} `USAGE` if no Region is left, or `INTERRUPTED`
    */
-  static async check(
+  static async recordOutageAndCheck(
     family: FamilyContext,
     skip: Skip,
     request: FailoverRequest,
@@ -114,8 +114,8 @@ export class FamilyFailover {
     for (const message of describeNotFailedBack(checked))
       family.io.report({ type: 'warning', message })
     const run = new FamilyFailover(family, skip, request, checked)
-    for (const health of checked.filter(({ name }) => run.toStart.includes(name)))
-      run.starts.push(...(await planStart(health, await run.#listBackups(health))))
+    for (const health of checked.filter(({ name }) => run.regionsToStart.includes(name)))
+      run.startPlans.push(...(await planStart(health, await run.#listBackups(health))))
     return run
   }
 
@@ -127,7 +127,7 @@ export class FamilyFailover {
     public checked: readonly TimedRegionHealth[],
   ) {
     this.interrupted = unfinishedKindIn(readableRegionsByName(checked).values())
-    this.toStart = chooseRegionsToStart(checked, request)
+    this.regionsToStart = chooseRegionsToStart(checked, request)
   }
 
   /** Plans the change that the Regions need before any is started. Null if they need none. */
@@ -161,9 +161,9 @@ export class FamilyFailover {
     )
   }
 
-  /** Begins to create the HSMs of `starts`, and doesn't wait for them. */
+  /** Begins to create the HSMs of `startPlans`, and doesn't wait for them. */
   beginStart(start: (cluster: ClusterSettings) => Promise<ClusterStartResult>): void {
-    this.#pendingStarts = Promise.all(this.starts.map(({ cluster }) => start(cluster)))
+    this.#pendingStarts = Promise.all(this.startPlans.map(({ cluster }) => start(cluster)))
   }
 
   /** Waits for the new HSMs, and sets the password on those that are ACTIVE by then. */
@@ -208,8 +208,10 @@ export class FamilyFailover {
 
   /** Lists the Regions' backups, and sums up each Region. */
   async summarize(): Promise<void> {
-    this.started = await this.#pendingStarts
-    const restored = this.starts.filter(({ restores }) => restores && this.started.length > 0)
+    this.startResults = await this.#pendingStarts
+    const restored = this.startPlans.filter(
+      ({ restores }) => restores && this.startResults.length > 0,
+    )
     const regions = this.checked.map(async (health) => {
       const isRestored = restored.some(({ cluster }) => cluster.region === health.name)
       return summarizeRegion(health, await this.#listBackups(health), isRestored)
@@ -256,7 +258,7 @@ export class FamilyFailover {
   }
 
   #isStarting({ name }: TimedRegionHealth): boolean {
-    return this.starts.some(({ cluster }) => cluster.region === name)
+    return this.startPlans.some(({ cluster }) => cluster.region === name)
   }
 
   /**
@@ -265,7 +267,7 @@ export class FamilyFailover {
    */
   #isHalfStarted({ clusters }: TimedRegionHealth): boolean {
     const withHsms = clusters?.filter(({ hsms }) => hsms.length > 0) ?? []
-    return this.starts.some(({ cluster }) =>
+    return this.startPlans.some(({ cluster }) =>
       withHsms.some((listed) => listed.clusterId === cluster.clusterId),
     )
   }
@@ -282,10 +284,10 @@ export class FamilyFailover {
  */
 function listingsOfCreatedUsers(plan: PlannedChange | LockstepError | undefined): KeyListing[] {
   if (plan === undefined || plan instanceof LockstepError) return []
-  return plan.regions.flatMap(({ clusters, listings, expected }) =>
+  return plan.regions.flatMap(({ clusters, listings, plannedCredentials }) =>
     clusters.flatMap((cluster) => {
       const clusterListings = listings.filter((listing) => listing.cluster === cluster)
-      return expected
+      return plannedCredentials
         .filter(
           ({ user }) =>
             user.type === 'CU' && clusterListings.every(({ users }) => lacksUser(users, user)),

@@ -2,9 +2,9 @@
 // stopped or refuse their password, each with a password from its own state. It adds no decision to
 // the history.
 
-import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import { rerunStep } from '../../core/io/io.js'
+import type { Step } from '../../core/steps/step.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { driftedCredentials, type Region } from '../../family/regions/region.js'
 import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
@@ -16,7 +16,7 @@ import {
   isKnownCredential,
 } from '../../family/state/history.js'
 import { BASE_KIND } from '../../rotation/kinds/base.js'
-import type { ListedRegion } from '../../rotation/model/change-context.js'
+import type { RegionWithUsers } from '../../rotation/model/change-context.js'
 import {
   type ChangeContext,
   conditionInChange,
@@ -35,7 +35,7 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
   return {
     ...BASE_KIND,
     name: 'failover',
-    choose: (context) => choose(context, started),
+    choosePasswords: (context) => choose(context, started),
     // `--retry` may show that a Region works after all.
     needsNoChange: (context, listed) => !needsFailover(context, listed, started),
     remedyForUnusableRegion,
@@ -61,7 +61,7 @@ function choose(context: ChangeContext, started: readonly RegionName[]): Desired
  */
 function needsFailover(
   context: ChangeContext,
-  listed: ListedRegion,
+  listed: RegionWithUsers,
   started: readonly RegionName[],
 ): boolean {
   const { settings } = context.family

@@ -1,6 +1,6 @@
 // What a failover finds out about one Region that is neither lost nor skipped.
 
-import { describeCaller } from '../../aws/aws.js'
+import { fetchCallerLabel } from '../../aws/aws.js'
 import type { RestorePoint } from '../../check/backups.js'
 import { checkRegion, type RegionCheckRequest } from '../../check/check-region.js'
 import {
@@ -15,10 +15,10 @@ import {
   throwIfInterrupted,
   withoutErrors,
 } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import type { Skip } from '../../core/model/skip.js'
+import type { Step } from '../../core/steps/step.js'
 import { UntrustedText } from '../../core/text/printable.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import { countKeys } from '../../family/keys/compare-keys.js'
@@ -80,7 +80,7 @@ export async function recordOutage(
   const [listed, state, caller] = await Promise.all([
     catchExpected(family.listClusters(name)),
     catchExpected(family.states.readUnchecked(name)),
-    describeCaller(family.aws, family.scopeOf(name)),
+    fetchCallerLabel(family.aws, family.scopeOf(name)),
   ])
   if (state instanceof LockstepError) return { listed, stateError: state }
   // Write nothing in these two cases, which the Region's check reports. Without the family's

@@ -4,11 +4,7 @@ import { describeClusters } from '../../aws/cloudhsm.js'
 import { openAws } from '../../aws/open-aws.js'
 import { AwsSecret } from '../../aws/secret.js'
 import { getOrCreate } from '../../core/collections.js'
-import type { CommandName, FamilyCommandName, FlagsOf } from '../../core/errors/command.js'
-import { LockstepCommand } from '../../core/errors/command.js'
 import { LockstepError } from '../../core/errors/errors.js'
-import type { GlobalFlags } from '../../core/errors/global-flags.js'
-import { NO_GLOBAL_FLAGS, toEnvVariables } from '../../core/errors/global-flags.js'
 import type { ClusterId, RegionName } from '../../core/ids.js'
 import { type Clock, systemClock } from '../../core/io/clock.js'
 import { type GuardedIo, withInterruptGuard } from '../../core/io/interrupt-guard.js'
@@ -17,6 +13,10 @@ import { type Cluster, formatCluster } from '../../core/model/cluster.js'
 import { type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
 import type { UtilityName } from '../../core/model/utility.js'
 import { runShell, type ShellOptions, type ShellResult } from '../../core/os/shell.js'
+import type { CommandName, FamilyCommandName, FlagsOf } from '../../core/steps/command.js'
+import { LockstepCommand } from '../../core/steps/command.js'
+import type { GlobalFlags } from '../../core/steps/global-flags.js'
+import { NO_GLOBAL_FLAGS, toEnvVariables } from '../../core/steps/global-flags.js'
 import type { Secret } from '../../core/text/secret.js'
 import type { HsmClient } from '../../hsm/api/hsm-client.js'
 import type { Transcript } from '../../hsm/api/transcript.js'
@@ -68,7 +68,7 @@ export interface OpenFamilyOptions extends Partial<GlobalFlags> {
   /** Whether lockstep.yaml has several families, and the command works on all of them. */
   readonly isWholeFile?: boolean
   /** The flags of a command that keeps an incident's record. Suggested commands repeat them. */
-  readonly recorded?: IncidentFlags | undefined
+  readonly incidentFlags?: IncidentFlags | undefined
   readonly adminPasswords?: readonly AdminPasswordFlag[] | undefined
   readonly transcript?: Transcript | undefined
   /** The admins' passwords and logins, which all families of one command share. */
@@ -111,7 +111,7 @@ export class FamilyContext {
    * The family as `rotate admin` sees it: the same clusters, with the two admins as `users` and
    * `admin-state` as `state`. Null if the family has no `admin-state`.
    */
-  readonly admins: FamilyContext | null
+  readonly adminContext: FamilyContext | null
   readonly adminPasswords: AdminPasswords
   readonly states: FamilyStates
   readonly hooks: FamilyHooks
@@ -139,7 +139,7 @@ export class FamilyContext {
       io,
       this.runCommand.bind(this),
     )
-    this.admins = this.#openAdmins()
+    this.adminContext = this.#openAdmins()
   }
 
   /**
@@ -256,7 +256,7 @@ export class FamilyContext {
     name: Name,
     flags?: FlagsOf<Name>,
   ): LockstepCommand<Name> {
-    const { reason, out } = (RECORDING_COMMANDS.includes(name) && this.options.recorded) || {}
+    const { reason, out } = (RECORDING_COMMANDS.includes(name) && this.options.incidentFlags) || {}
     const allFlags = { all: this.suggestsAll(name), ...flags, reason, out }
     return new LockstepCommand(
       name,
@@ -266,13 +266,14 @@ export class FamilyContext {
   }
 
   /**
-   * Tells whether `command` gives the command of this name `--all` in place of the family's name.
+   * Tells whether a suggested command has `--all` instead of the family's name. A caller of
+   * `command` can override that with `all: false`, and so can `mostUrgentStep`.
    */
   suggestsAll(name: FamilyCommandName): boolean {
-    const { recorded, isWholeFile = false } = this.options
+    const { incidentFlags, isWholeFile = false } = this.options
     // A Region is lost for every family, so the commands of an outage are usually for all of them.
-    if (RECORDING_COMMANDS.includes(name)) return recorded?.all || isWholeFile
-    return name === 'rotate resume' && recorded?.all === true
+    if (RECORDING_COMMANDS.includes(name)) return incidentFlags?.all || isWholeFile
+    return name === 'rotate resume' && incidentFlags?.all === true
   }
 
   /** The services that reading a password needs. */

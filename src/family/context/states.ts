@@ -1,15 +1,15 @@
 import { join } from 'node:path'
 import { accountOf } from '../../aws/arn.js'
-import { type Aws, type AwsScope, findCaller } from '../../aws/aws.js'
+import { type Aws, type AwsScope, fetchCallerOrUnknown } from '../../aws/aws.js'
 import { AwsSecret } from '../../aws/secret.js'
 import { getOrCreate } from '../../core/collections.js'
-import type { FamilyCommandName, FlagsOf, LockstepCommand } from '../../core/errors/command.js'
 import { hasCode, LockstepError, Message } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Clock } from '../../core/io/clock.js'
 import type { Io } from '../../core/io/io.js'
 import type { Cluster } from '../../core/model/cluster.js'
+import type { FamilyCommandName, FlagsOf, LockstepCommand } from '../../core/steps/command.js'
+import type { Step } from '../../core/steps/step.js'
 import type { Secret } from '../../core/text/secret.js'
 import { type ReadPasswordOptions, readSource } from '../settings/password-source.js'
 import type { FamilySettings } from '../settings/settings.js'
@@ -77,7 +77,7 @@ export class FamilyStates {
       return new StoredState(region, backend, family.clock, await backend.read())
     } catch (error) {
       throw error instanceof NewerFormatError
-        ? error.withRemedy(remedyForForgery(family, region))
+        ? error.appendRemedy(remedyForForgery(family, region))
         : error
     }
   }
@@ -149,7 +149,8 @@ export class FamilyStates {
   async #refuseForeign(region: RegionName): Promise<void> {
     const { family } = this
     const { name, state, stateName } = family.settings
-    const account = accountOf(await findCaller(family.aws, family.scopeOf(region))) ?? 'unknown'
+    const account =
+      accountOf(await fetchCallerOrUnknown(family.aws, family.scopeOf(region))) ?? 'unknown'
     const message = new Message(
       `the ${stateName} in ${region} belongs to other clusters`,
       `${state.value} has passwords for another cluster certificate. The AWS account is ${account}.`,

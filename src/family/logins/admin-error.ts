@@ -1,11 +1,11 @@
 // The error with which an admin's login ends if no password is left to try.
 
 import { catchExpected, LockstepError, Message } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
 import { rerunStep } from '../../core/io/io.js'
 import { MistypedPasswordError } from '../../core/io/reprompt.js'
 import { formatCluster } from '../../core/model/cluster.js'
 import { findUser } from '../../core/model/hsm-user.js'
+import type { Step } from '../../core/steps/step.js'
 import { type HsmSession, indicatesBadPassword, readListings } from '../../hsm/api/hsm-client.js'
 import { formatTarget, type Target } from '../../hsm/api/target.js'
 import { isLocked, lockedAdminError } from '../../hsm/users/listed-users.js'
@@ -46,7 +46,7 @@ export async function refusedAdminError(
     return lockedAdminError(refusal.target, refusal.user)
   if (refusal.isTyped && !acceptingTarget) {
     const retypeStep = rerunStep(io, 'Type it again')
-    return new MistypedPasswordError('ADMIN_REFUSED', message, WRONG_PASSWORD_REMEDY).withRemedy(
+    return new MistypedPasswordError('ADMIN_REFUSED', message, WRONG_PASSWORD_REMEDY).appendRemedy(
       retypeStep,
     )
   }
@@ -69,8 +69,8 @@ export function storedPasswordError(
   const retryInstruction = 'If you have corrected it, try once more'
   // The `users` commands have no --retry, but a typed password that works clears the refusal too.
   return new LockstepError('ADMIN_REFUSED', message, WRONG_PASSWORD_REMEDY)
-    .withRemedy(rerunStep(io, retryInstruction, { retry: true }))
-    .withRemedy(rerunStep(io, 'Type the password instead', { 'admin-password': source }))
+    .appendRemedy(rerunStep(io, retryInstruction, { retry: true }))
+    .appendRemedy(rerunStep(io, 'Type the password instead', { 'admin-password': source }))
 }
 
 /** Returns the message for a cluster that refused an earlier login of its admin. */
@@ -121,7 +121,7 @@ function noAdminError(
       ...quoteFailures(refusals),
     ),
     `If the cluster was started from a backup, it has the admin's password of that time, which "password get --admin --at DATE" gives you. About five failed logins lock an admin.`,
-  ).withRemedy(
+  ).appendRemedy(
     rerunStep(io, 'Type a password', { 'admin-password': `${cluster.clusterId}=prompt` }),
   )
 }

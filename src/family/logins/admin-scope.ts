@@ -15,8 +15,8 @@ import type { StoredState } from '../state/stored-state.js'
 export interface AdminScope extends CommandScope {
   readonly io: Io
   readonly adminPasswords: AdminPasswords
-  /** The family's `admins`, or null if this login doesn't use `admin-state`. */
-  readonly admins: FamilyContext | null
+  /** The family's `adminContext`, or null if this login doesn't use `admin-state`. */
+  readonly adminContext: FamilyContext | null
   /** Whether `--retry` allows one more try of a password that an earlier run saw refused. */
   readonly retry: boolean
   /** Runs before each of the admin's logins, and can prevent it by throwing. */
@@ -40,7 +40,7 @@ export function adminScopeOf(
   { clusterId, targets }: AdminLoginCluster,
   retry = false,
 ): AdminScope {
-  const { settings, io, adminPasswords, admins } = family
+  const { settings, io, adminPasswords, adminContext } = family
   const listedClusters = family.seenClusters()
   const regions = new Set(settings.members.map(({ region }) => region))
   const matchingClusters = listedClusters.filter((cluster) => cluster.clusterId === clusterId)
@@ -50,5 +50,5 @@ export function adminScopeOf(
   )
   const utility = chooseUtility(settings, matchingClusters)
   const command = family.command.bind(family)
-  return { family, io, adminPasswords, admins, retry, utility, skip, command }
+  return { family, io, adminPasswords, adminContext, retry, utility, skip, command }
 }

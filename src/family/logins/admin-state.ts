@@ -11,14 +11,14 @@ import type { StoredState } from '../state/stored-state.js'
 import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 
 /** Where a command gets the admins' passwords from. A `FamilyContext` has both. */
-type AdminSources = Pick<AdminScope, 'admins' | 'adminPasswords'>
+type AdminSources = Pick<AdminScope, 'adminContext' | 'adminPasswords'>
 
 /**
  * Returns `family.admins`, the family as `rotate admin` sees it.
  * @throws {LockstepError} `SETTINGS_INVALID` unless the family has `admin-state`
  */
-export function requireAdmins({ admins, settings }: FamilyContext): FamilyContext {
-  if (admins) return admins
+export function requireAdmins({ adminContext, settings }: FamilyContext): FamilyContext {
+  if (adminContext) return adminContext
   throw new LockstepError(
     'SETTINGS_INVALID',
     new Message(
@@ -37,20 +37,21 @@ export function requireAdmins({ admins, settings }: FamilyContext): FamilyContex
  *   state is damaged, or if it can't be used and `--admin-password` names this cluster.
  */
 export async function readAdminState(
-  { family, admins, adminPasswords }: AdminScope,
+  { family, adminContext, adminPasswords }: AdminScope,
   cluster: AdminLoginCluster,
 ): Promise<StoredState | null> {
-  if (admins === null) return null
+  if (adminContext === null) return null
   // `rotate admin` works on this state, and has its lease.
-  if (admins === family) return cluster.state
+  if (adminContext === family) return cluster.state
   try {
-    const state = await admins.states.readEvenIfDamaged(cluster.region)
+    const state = await adminContext.states.readEvenIfDamaged(cluster.region)
     await state.requireWritable()
     return state.damage ? null : state
   } catch (error) {
-    if (!(error instanceof LockstepError) || admins.states.isForeign(cluster.region)) throw error
+    if (!(error instanceof LockstepError) || adminContext.states.isForeign(cluster.region))
+      throw error
     if (adminPasswords.hasFlagFor(cluster.clusterId)) return null
-    throw error.withRemedy(
+    throw error.appendRemedy(
       `To make a change without admin-state, add --admin-password ${cluster.clusterId}=prompt.`,
     )
   }
@@ -63,7 +64,7 @@ export async function readAdminState(
  * 3. `admin-password`, which is read or prompted for only if the caller gets that far
  */
 export async function* adminCredentials(
-  { admins, adminPasswords }: AdminSources,
+  { adminContext, adminPasswords }: AdminSources,
   cluster: AdminCluster,
   adminState: StoredState | null,
 ): AsyncGenerator<AdminCredential> {
@@ -71,8 +72,12 @@ export async function* adminCredentials(
   const isTyped = adminPasswords.isTyped(cluster)
   if (adminPasswords.hasFlagFor(clusterId))
     yield { user, password: await adminPasswords.read(cluster), isTyped }
-  if (admins && adminState) {
-    for (const credential of verifiedCredentials(admins.settings, adminState.document, clusterId))
+  if (adminContext && adminState) {
+    for (const credential of verifiedCredentials(
+      adminContext.settings,
+      adminState.document,
+      clusterId,
+    ))
       yield { ...credential, isTyped: false }
   }
   yield { user, password: await adminPasswords.read(cluster), isTyped }

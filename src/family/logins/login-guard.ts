@@ -51,8 +51,15 @@ export interface LoginResult {
 }
 
 /**
- * Makes the logins of one run in a way that can't lock a user: each refusal is written to the state
- * at once, and the refused password isn't tried there again.
+ * Whether passwords that earlier runs saw refused get one more try. `--retry` allows that for all of
+ * them. `stored-once` is the narrower try of a failover or failback: see `#spendRetry`.
+ */
+type RetryPolicy = boolean | 'stored-once'
+
+/**
+ * Makes the logins of one run, and limits how many of them fail, so that no user is locked. Each
+ * refusal is written to the state immediately, and the refused password isn't tried there again
+ * unless the `RetryPolicy` allows it, or a person has just typed it.
  *
  * Don't make concurrent calls for the same cluster, since they would share a session. The exception
  * is `withKeys` for different pairs of clusters: each pair has its own session, and their logins
@@ -72,19 +79,17 @@ export class LoginGuard {
   readonly #loginQueues = new Map<ClusterId, ReturnType<typeof pLimit>>()
 
   /**
-   * @param retry whether `--retry` allows one more try of all passwords that earlier runs saw
-   *   refused, or `stored-once` for the try of a failover or failback: see `#spendRetry`
    * @param typedCredentials the passwords that a person has just typed, which get one more try
    *   without `retry`
-   * @param watch runs before a listing of keys, and before each page. It throws to cancel the
+   * @param beforeKeyPage runs before a listing of keys, and before each page. It throws to cancel the
    *   listing.
    */
   constructor(
     private readonly family: FamilyContext,
     private readonly sessions: SessionPool,
-    private readonly retry: boolean | 'stored-once',
+    private readonly retry: RetryPolicy,
     private readonly typedCredentials: readonly Credential[] = [],
-    private readonly watch?: () => Promise<void>,
+    private readonly beforeKeyPage?: () => Promise<void>,
   ) {}
 
   /** Logs an admin in with this run's `--retry`, and returns the credential that was accepted. */
@@ -196,9 +201,9 @@ export class LoginGuard {
 
   /** Lists the keys that a user can see, and logs in for that as `withKeys` does. */
   async listKeys(cluster: GuardedCluster, credential: Credential): Promise<readonly TokenKey[]> {
-    await this.watch?.()
+    await this.beforeKeyPage?.()
     return this.withKeys([{ cluster, credential }], (keys) =>
-      keys.list(cluster.targets[0], this.watch),
+      keys.list(cluster.targets[0], this.beforeKeyPage),
     )
   }
 

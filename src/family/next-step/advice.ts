@@ -1,9 +1,9 @@
 // Advice is a next step as data: what to do, why, and what must happen first. choose-advice.ts
 // chooses it, and to-step.ts then turns it into a sentence and a command.
 
-import { type AnyCommand, type CommandName, LockstepCommand } from '../../core/errors/command.js'
-import type { Step } from '../../core/errors/step.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
+import { type AnyCommand, type CommandName, LockstepCommand } from '../../core/steps/command.js'
+import type { Step } from '../../core/steps/step.js'
 import type { Precondition, Reason } from './instructions.js'
 
 /** What a person should do next about one family. */
@@ -12,19 +12,21 @@ export interface Advice<Chosen extends Action = Action> {
   /** Why to do it. This selects the sentence that a person reads. */
   readonly reason: Reason
   /** What must happen before the action, in order. */
-  readonly after?: readonly Precondition[]
+  readonly preconditions?: readonly Precondition[]
   /** What to do instead, if the choice depends on something that only a person knows. */
   readonly alternative?: Advice<Chosen> | undefined
 }
 
-/** Something that a person can do. Except for a remedy, its `type` is the command that does it. */
+/** Something that a person can do. Most types are the name of the command that does it. */
 export type Action =
   | ChangeAction
   | FailoverAction
   | { readonly type: 'rotate admin' }
+  /** No command can help, so the reason's sentence is all there is. */
+  | { readonly type: 'none' }
   | { readonly type: 'check'; readonly skip?: Names }
   | { readonly type: 'keys sync'; readonly from: Names; readonly to?: Names; readonly skip: Names }
-  /** Something outside this list, such as an error's own remedy. It may have no command. */
+  /** The remedy of an error or a finding, which may have no command. */
   | { readonly type: 'remedy'; readonly command?: AnyCommand | undefined }
 
 /** An action that changes the applications' passwords, and so needs the family's leases. */
@@ -102,7 +104,7 @@ export function remedyThen(remedy: Step | null | undefined, then: Advice): Advic
 
 /** Returns a copy of the advice in which something else must happen first of all. */
 export function withPrecondition(first: Precondition, advice: Advice): Advice {
-  return { ...advice, after: [first, ...(advice.after ?? [])] }
+  return { ...advice, preconditions: [first, ...(advice.preconditions ?? [])] }
 }
 
 /** Adds an alternative, unless the advice has one already. A step offers at most two commands. */
@@ -118,6 +120,7 @@ export function withoutAlternative(advice: Advice): Advice {
 
 /** Returns the name of the lockstep command that an action runs, or null if it runs none. */
 export function commandNameOf(action: Action): CommandName | null {
+  if (action.type === 'none') return null
   if (action.type !== 'remedy') return action.type
   return action.command instanceof LockstepCommand ? action.command.name : null
 }

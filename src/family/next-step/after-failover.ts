@@ -12,22 +12,22 @@ import {
   canRotate,
 } from './change-advice.js'
 import { adviceForColdCluster, adviseFailback } from './during-outage.js'
-import type { FailoverFacts, StepInputs } from './facts.js'
+import type { AdviceInputs, FailoverFacts } from './facts.js'
 
 /**
  * Advises how to complete a failover, or else the failback. Returns null if the failover is done
  * and no outage is recorded.
  */
-export function adviceAfterFailover(inputs: StepInputs, failover: FailoverFacts): Advice | null {
+export function adviceAfterFailover(inputs: AdviceInputs, failover: FailoverFacts): Advice | null {
   if (!failover.isDone) return adviseCompletingFailover(inputs, failover)
   return inputs.status.outage && (adviceForColdCluster(inputs) ?? adviseFailback(inputs))
 }
 
-function adviseCompletingFailover(inputs: StepInputs, failover: FailoverFacts): Advice {
+function adviseCompletingFailover(inputs: AdviceInputs, failover: FailoverFacts): Advice {
   const { family, skip, unreachable, blockerRemedy } = inputs
   const { rerunFlags, startable } = failover
   if (skip.regions.length + unreachable.length === family.settings.regions.length)
-    return { action: { type: 'remedy' }, reason: 'no-region-left' }
+    return { action: { type: 'none' }, reason: 'no-region-left' }
 
   const lost = [...rerunFlags.lost, ...unreachable]
   const action: FailoverAction = { type: 'dr failover', ...rerunFlags, lost }
@@ -47,7 +47,7 @@ function adviseCompletingFailover(inputs: StepInputs, failover: FailoverFacts): 
   )
 }
 
-function adviceForUnknownPassword(inputs: StepInputs, failover: FailoverFacts): Advice | null {
+function adviceForUnknownPassword(inputs: AdviceInputs, failover: FailoverFacts): Advice | null {
   const [user] = inputs.family.settings.users
   return failover.lacksPassword ? adviseTypingCurrent(inputs, user, 'password-unknown') : null
 }
@@ -56,7 +56,7 @@ function adviceForUnknownPassword(inputs: StepInputs, failover: FailoverFacts): 
  * Advises how to get keys for a user who can log in but sees none. The other alternating user
  * probably owns them, and lockstep can share them if it has that user's password.
  */
-function adviceForUserWithoutKeys(inputs: StepInputs): Advice | null {
+function adviceForUserWithoutKeys(inputs: AdviceInputs): Advice | null {
   const { family, regions, skip, status, isAnyBroken } = inputs
   const keyless = regionsWhere(status, (condition) => condition === 'without-keys')
   if (keyless.length === 0 || isAnyBroken) return null
@@ -72,7 +72,7 @@ function adviceForUserWithoutKeys(inputs: StepInputs): Advice | null {
     )
   if (hasBothPasswords) {
     return {
-      action: { type: 'keys sync', from: keyless, to: keyless, skip: skip.names },
+      action: { type: 'keys sync', from: keyless, to: keyless, skip: skip.flagValues },
       reason: 'keys-unshared',
     }
   }

@@ -23,14 +23,14 @@ import {
   type FailbackAction,
   withPrecondition,
 } from './advice.js'
-import type { StepInputs } from './facts.js'
+import type { AdviceInputs } from './facts.js'
 import type { Precondition, Reason } from './instructions.js'
 
 /**
  * Advises typing a password that lockstep didn't set, so that lockstep stores it. A person may have
  * changed the password after a leak, so no advice here brings a previous one back.
  */
-export function adviceForDrift(inputs: StepInputs): ChangeAdvice | null {
+export function adviceForDrift(inputs: AdviceInputs): ChangeAdvice | null {
   const { family, regions, history, refusing, skip } = inputs
   const driftIn = (region: Region) => driftedCredentials(family.settings, region, history)
   const region = regions.find((region) => driftIn(region).length > 0)
@@ -49,13 +49,13 @@ export function adviceForDrift(inputs: StepInputs): ChangeAdvice | null {
 }
 
 /** Advises running a paused rehearsal, that is a `repair --restart`, again. */
-export function adviceForPausedRehearsal(inputs: StepInputs): ChangeAdvice | null {
-  if (inputs.toRepeat?.kind !== 'rehearsal') return null
+export function adviceForPausedRehearsal(inputs: AdviceInputs): ChangeAdvice | null {
+  if (inputs.rerunAfterPause?.kind !== 'rehearsal') return null
   return adviseChange(inputs, { type: 'repair', restart: true }, 'rehearsal-paused')
 }
 
 /** Advises resuming an unfinished change. A rollback is the alternative, if one is possible. */
-export function adviceForUnfinishedChange(inputs: StepInputs): ChangeAdvice | null {
+export function adviceForUnfinishedChange(inputs: AdviceInputs): ChangeAdvice | null {
   const { regions, history, status, isAnyBroken } = inputs
   const decision = history.decisions.at(-1)
   if (!decision || !regions.some(({ state }) => awaitsDecidedChange(state.document))) return null
@@ -76,14 +76,14 @@ export function adviceForUnfinishedChange(inputs: StepInputs): ChangeAdvice | nu
  * Advises a rotation if only the inactive alternating user's password is refused. A person may have
  * changed that password after a leak, so it must not be set again.
  */
-export function adviceForRefusedInactiveUser(inputs: StepInputs): ChangeAdvice | null {
-  const isRefused = inputs.needs.some(({ needs }) => needs === 'inactive-password')
+export function adviceForRefusedInactiveUser(inputs: AdviceInputs): ChangeAdvice | null {
+  const isRefused = inputs.requiredChanges.some(({ needs }) => needs === 'inactive-password')
   if (!isRefused || inputs.isAnyBroken || !canRotate(inputs)) return null
   return adviseRotation(inputs, 'inactive-user-refused')
 }
 
 /** Advises a repair if a Region refuses its password, is behind, or has a new HSM. */
-export function adviceForRegionToRepair(inputs: StepInputs): ChangeAdvice | null {
+export function adviceForRegionToRepair(inputs: AdviceInputs): ChangeAdvice | null {
   const { regions, status, refusing } = inputs
   const isNeeded = status.regions.some((region) => needsRepairNow(inputs, region))
   if (!isNeeded || !canRepair(inputs)) return null
@@ -107,7 +107,7 @@ export function adviceForRegionToRepair(inputs: StepInputs): ChangeAdvice | null
 }
 
 /** Advises a repair with the passwords that lockstep has. */
-export function adviseRepair(inputs: StepInputs): ChangeAdvice {
+export function adviseRepair(inputs: AdviceInputs): ChangeAdvice {
   const reason = inputs.refusing.length > 0 ? 'password-refused' : 'needs-repair'
   return adviseChange(inputs, { type: 'repair' }, reason)
 }
@@ -117,7 +117,7 @@ export function adviseRepair(inputs: StepInputs): ChangeAdvice {
  * @param askFor the users whose new passwords a person types
  */
 export function adviseRotation(
-  inputs: StepInputs,
+  inputs: AdviceInputs,
   reason: Reason,
   askFor?: readonly HsmUserRef[],
 ): ChangeAdvice {
@@ -130,7 +130,7 @@ export function adviseRotation(
  * other users that lockstep lacks or didn't set, since it couldn't go on without them.
  */
 export function adviseTypingCurrent(
-  inputs: StepInputs,
+  inputs: AdviceInputs,
   user: HsmUserRef,
   reason: Reason,
 ): ChangeAdvice {
@@ -157,7 +157,7 @@ export function adviseTypingCurrent(
  * @returns null with `alternate`, where a rotation can't set that password either
  */
 export function adviseTypingNew(
-  inputs: StepInputs,
+  inputs: AdviceInputs,
   user: HsmUserRef,
   reason: Reason,
 ): ChangeAdvice | null {
@@ -168,11 +168,8 @@ export function adviseTypingNew(
  * Returns the failback that has just paused, or else a new one. If only some of the lost Regions
  * have returned, the new one skips the others.
  */
-export function failbackAction({ skip, returned, toRepeat }: StepInputs): FailbackAction {
-  if (toRepeat?.kind === 'failback') {
-    const { skip, except, 'no-keys': withoutKeys } = toRepeat.flags
-    return { type: 'dr failback', skip, except, withoutKeys }
-  }
+export function failbackAction({ skip, returned, rerunAfterPause }: AdviceInputs): FailbackAction {
+  if (rerunAfterPause?.kind === 'failback') return rerunAfterPause.action
   if (returned.length === 0) return { type: 'dr failback' }
   const stillLost = skip.lost.filter((name) => !returned.some((region) => region.name === name))
   return { type: 'dr failback', skip: stillLost }
@@ -187,13 +184,13 @@ export function waitOrTakeOver(advice: ChangeAdvice): Advice {
  * Tells whether a rotation would start. With `alternate`, it doesn't while the Regions' applications
  * have different users.
  */
-export function canRotate({ family, regions }: StepInputs): boolean {
+export function canRotate({ family, regions }: AdviceInputs): boolean {
   const published = publishedAnywhere(family.settings, regions)
   return !family.settings.alternate || new Set(published.map(({ user }) => user.name)).size <= 1
 }
 
 /** Tells whether a state or a secret has a password that a repair could set. */
-export function canRepair({ family, history, regions }: StepInputs): boolean {
+export function canRepair({ family, history, regions }: AdviceInputs): boolean {
   return history.decisions.length > 0 || publishedAnywhere(family.settings, regions).length > 0
 }
 
@@ -203,17 +200,20 @@ export function canRepair({ family, history, regions }: StepInputs): boolean {
  * after a failover does it go on without the Regions that a person has left out.
  */
 function adviseChange(
-  { skip, unreachable, failover }: StepInputs,
+  { skip, unreachable, failover }: AdviceInputs,
   action: ChangeAction,
   reason: Reason,
-  after: readonly Precondition[] = [],
+  preconditions: readonly Precondition[] = [],
 ): ChangeAdvice {
   const skipped = failover ? skip : new Skip([], skip.hsms, skip.lost)
   const awaited = [...skip.withoutRegions(skipped.regions).regions, ...unreachable]
   return {
-    action: { ...action, skip: skipped.names },
+    action: { ...action, skip: skipped.flagValues },
     reason,
-    after: awaited.length > 0 ? [{ type: 'regions-usable', names: awaited }, ...after] : after,
+    preconditions:
+      awaited.length > 0
+        ? [{ type: 'regions-usable', names: awaited }, ...preconditions]
+        : preconditions,
   }
 }
 
@@ -230,10 +230,10 @@ function withTakeOver(advice: ChangeAdvice): ChangeAdvice {
  * targets have locked the user, so that no other password can be tried there.
  */
 function refusedUsers(
-  { family, seen }: StepInputs,
+  { family, observations }: AdviceInputs,
   region: Region,
 ): { user: HsmUserRef; isLocked: boolean }[] {
-  const { listings = [] } = seen?.get(region.name) ?? {}
+  const { listings = [] } = observations?.get(region.name) ?? {}
   return publishedCredentials(family.settings, region)
     .filter((credential) =>
       isRefusing(conditionOf(family.settings, region, { credentials: [credential] })),
@@ -241,7 +241,7 @@ function refusedUsers(
     .map(({ user }) => ({ user, isLocked: isLockedEverywhere(listings, user) }))
 }
 
-function needsRepairNow({ status, skip }: StepInputs, region: RegionStatus): boolean {
+function needsRepairNow({ status, skip }: AdviceInputs, region: RegionStatus): boolean {
   const { condition, state, published, clusters } = region
   if (CONDITIONS[condition].needsRepair || state === 'pending' || state === 'changing') return true
   if (state !== 'behind')

@@ -1,10 +1,9 @@
 // Decides which of a family's problems comes first. Fixing them in another order can stop the last
 // Region that works, so this order is part of promise 10. priorities.test.ts has it as a table.
 //
-// Each function whose name begins with `adviceFor` looks for one problem, and returns null if the
-// family doesn't have it.
+// A function whose name begins with `adviceFor` returns null if it has nothing to advise.
 
-import type { RequiredChange } from '../../core/errors/step.js'
+import type { RequiredChange } from '../../core/steps/step.js'
 import { regionsWhere } from '../regions/status.js'
 import {
   type Advice,
@@ -28,13 +27,13 @@ import {
   waitOrTakeOver,
 } from './change-advice.js'
 import { adviceForOutage, adviceForReturnedRegion, adviseFailback } from './during-outage.js'
-import type { StepInputs } from './facts.js'
+import type { AdviceInputs } from './facts.js'
 
 const CHECK: Advice = { action: { type: 'check' }, reason: 'needs-check' }
 const ROTATE_ADMINS: Advice = { action: { type: 'rotate admin' }, reason: 'admins-differ' }
 
 /** Returns the advice for a family's most urgent problem, or null if it has none. It does no I/O. */
-export function chooseAdvice(inputs: StepInputs): Advice | null {
+export function chooseAdvice(inputs: AdviceInputs): Advice | null {
   const advice = chooseByPriority(inputs)
   if (inputs.foreignStateError === undefined) return advice
 
@@ -45,10 +44,14 @@ export function chooseAdvice(inputs: StepInputs): Advice | null {
   return remedy && fromRemedy(remedy)
 }
 
-function chooseByPriority(inputs: StepInputs): Advice | null {
+/**
+ * Returns the first advice that applies. The order has two exceptions: the advice for missing keys,
+ * and that for the inactive user, both give way to a Region that needs a repair to work at all.
+ */
+function chooseByPriority(inputs: AdviceInputs): Advice | null {
   if (inputs.family.settings.stateName === 'admin-state') return adviceForAdmins(inputs)
   if (inputs.failover) return adviceAfterFailover(inputs, inputs.failover)
-  const [need] = inputs.needs
+  const [change] = inputs.requiredChanges
   return (
     adviceForUnreachableRegion(inputs) ??
     adviceForReturnedRegion(inputs) ??
@@ -60,13 +63,16 @@ function chooseByPriority(inputs: StepInputs): Advice | null {
     adviceForPasswords(inputs) ??
     adviceForOtherFinding(inputs) ??
     adviceForPauseOrSkip(inputs) ??
-    (need && adviseRequiredChange(inputs, need)) ??
+    (change && adviseRequiredChange(inputs, change)) ??
     adviceForDueRotation(inputs)
   )
 }
 
-/** Advises the change that would give every Region the right password, once nothing is in its way. */
-function adviceForPasswords(inputs: StepInputs): ChangeAdvice | null {
+/**
+ * Advises the change that would give every Region the right password, once nothing is in its way.
+ * It looks for drift itself, since two of its callers come before that in the order.
+ */
+function adviceForPasswords(inputs: AdviceInputs): ChangeAdvice | null {
   return (
     adviceForDrift(inputs) ??
     adviceForPausedRehearsal(inputs) ??
@@ -81,15 +87,17 @@ function adviceForPasswords(inputs: StepInputs): ChangeAdvice | null {
  * too, which matters if another Region is down: any other change would have to wait for the skipped
  * one, while a failover repairs the broken one at once.
  */
-function adviceForUnreachableRegion(inputs: StepInputs): Advice | null {
-  const { family, skip, unreachable, isAnyBroken, change, status, returned } = inputs
+function adviceForUnreachableRegion(inputs: AdviceInputs): Advice | null {
+  const { family, skip, unreachable, isAnyBroken, changeOutcome, status, returned } = inputs
   const neededChange = status.outage ? null : adviceForPasswords(inputs)
   const isStuck = neededChange !== null && skip.regions.length > 0 && isAnyBroken
   if (unreachable.length === 0 && !isStuck) return null
 
   // After a pause, a person must also learn how to go on if the Region was away only briefly.
   const ifNotLost =
-    neededChange && (change || isStuck) ? withoutAlternative(neededChange) : undefined
+    neededChange && (changeOutcome || isStuck) ? withoutAlternative(neededChange) : undefined
+  // If a returning Region stops answering during its failback, it's in both lists. It's then named
+  // twice, or the step wrongly says that no Region answers.
   const lost = [...skip.regions, ...unreachable]
   if (lost.length === family.settings.regions.length) {
     return withPrecondition(
@@ -107,7 +115,7 @@ function adviceForUnreachableRegion(inputs: StepInputs): Advice | null {
 }
 
 /** Advises waiting for a run that holds a lease, and what to do after that. */
-function adviceForOtherRun(inputs: StepInputs): Advice | null {
+function adviceForOtherRun(inputs: AdviceInputs): Advice | null {
   if (!inputs.isInUse) return null
   const forOutage = adviceForOutage(inputs)
   if (forOutage) return withPrecondition('other-run-ended', forOutage)
@@ -118,7 +126,7 @@ function adviceForOtherRun(inputs: StepInputs): Advice | null {
 }
 
 /** Advises the remedy of an error that would make any change fail. */
-function adviceForBlocker(inputs: StepInputs): Advice | null {
+function adviceForBlocker(inputs: AdviceInputs): Advice | null {
   const error = inputs.status.regions.find((region) => region.error)?.error
   const remedy = inputs.blockerRemedy ?? error?.remedy
   if (remedy) return fromRemedy(remedy)
@@ -129,45 +137,50 @@ function adviceForBlocker(inputs: StepInputs): Advice | null {
  * Advises a sync of missing keys, unless a Region refuses its password or is in the middle of a
  * change. Keys come before an unfinished rotation, since the traffic can't move away without them.
  */
-function adviceForMissingKeys(inputs: StepInputs): Advice | null {
-  const { regions, refusing, needs } = inputs
-  const lacksKeys = needs.some((need) => need.needs === 'keys')
+function adviceForMissingKeys(inputs: AdviceInputs): Advice | null {
+  const { regions, refusing, requiredChanges } = inputs
+  const lacksKeys = requiredChanges.some(({ needs }) => needs === 'keys')
   const isChanging = regions.some(({ state }) => state.document.changing)
   return lacksKeys && !isChanging && refusing.length === 0 ? adviseKeySync(inputs) : null
 }
 
 /** Advises the remedy of a finding that no change cures. */
-function adviceForOtherFinding({ status, change, otherRemedy }: StepInputs): Advice | null {
+function adviceForOtherFinding({
+  status,
+  changeOutcome,
+  otherRemedy,
+}: AdviceInputs): Advice | null {
   const remedy =
     otherRemedy ?? status.regions.flatMap(({ secretErrors }) => secretErrors)[0]?.remedy
   if (!remedy) return null
   // A run that has paused must name a command, even if the remedy has none.
-  return change === 'paused' ? remedyThen(remedy, CHECK) : fromRemedy(remedy)
+  return changeOutcome === 'paused' ? remedyThen(remedy, CHECK) : fromRemedy(remedy)
 }
 
 /** Advises a check after a pause that the states don't show, or a later repair of what was skipped. */
-function adviceForPauseOrSkip(inputs: StepInputs): Advice | null {
-  const { skip, change, status } = inputs
-  if (change === 'paused') return CHECK
-  const hasLeftOut = skip.names.length > 0 && (change === 'ended' || status.state === 'behind')
+function adviceForPauseOrSkip(inputs: AdviceInputs): Advice | null {
+  const { skip, changeOutcome, status } = inputs
+  if (changeOutcome === 'paused') return CHECK
+  const hasLeftOut =
+    skip.flagValues.length > 0 && (changeOutcome === 'ended' || status.state === 'behind')
   if (!hasLeftOut || !canRepair(inputs)) return null
-  return { action: { type: 'repair' }, reason: { type: 'skipped', names: skip.names } }
+  return { action: { type: 'repair' }, reason: { type: 'skipped', names: skip.flagValues } }
 }
 
 /** Advises a rotation if that is overdue, or has never been done. */
-function adviceForDueRotation(inputs: StepInputs): ChangeAdvice | null {
+function adviceForDueRotation(inputs: AdviceInputs): ChangeAdvice | null {
   const isDue = inputs.status.isOverdue || !wasRotated(inputs)
   return isDue && !inputs.omitsRotation ? advisePlainRotation(inputs) : null
 }
 
 /** Advises rotating the admins if their passwords may differ between HSMs, or a check after a pause. */
-function adviceForAdmins({ status, change, refusing }: StepInputs): Advice | null {
+function adviceForAdmins({ status, changeOutcome, refusing }: AdviceInputs): Advice | null {
   if (status.state !== 'current' || refusing.length > 0) return ROTATE_ADMINS
-  return change === 'paused' ? CHECK : null
+  return changeOutcome === 'paused' ? CHECK : null
 }
 
 /** Advises the change that a finding calls for, so that no finding is left without a way out. */
-function adviseRequiredChange(inputs: StepInputs, { needs }: RequiredChange): Advice {
+function adviseRequiredChange(inputs: AdviceInputs, { needs }: RequiredChange): Advice {
   switch (needs) {
     case 'repair':
       // A first rotation does all that a repair would, and needs no current password.
@@ -186,24 +199,26 @@ function adviseRequiredChange(inputs: StepInputs, { needs }: RequiredChange): Ad
   }
 }
 
-function adviseKeySync({ status, needs, skip }: StepInputs): Advice {
+function adviseKeySync({ status, requiredChanges, skip }: AdviceInputs): Advice {
   const working = regionsWhere(status, (condition) => condition === 'works')
-  const sources = needs.flatMap((need) => (need.needs === 'keys' ? (need.from ?? working) : []))
+  const sources = requiredChanges.flatMap((change) =>
+    change.needs === 'keys' ? (change.from ?? working) : [],
+  )
   return {
-    action: { type: 'keys sync', from: [...new Set(sources)], skip: skip.names },
+    action: { type: 'keys sync', from: [...new Set(sources)], skip: skip.flagValues },
     reason: 'keys-missing',
   }
 }
 
-function advisePlainRotation(inputs: StepInputs): ChangeAdvice {
+function advisePlainRotation(inputs: AdviceInputs): ChangeAdvice {
   return adviseRotation(inputs, wasRotated(inputs) ? 'needs-rotation' : 'never-rotated')
 }
 
 /** Advises `check`, because `status` wouldn't notice that the HSMs still don't answer. */
-function adviseRecheck({ skip }: StepInputs): Advice {
-  return { action: { type: 'check', skip: skip.names }, reason: 'needs-recheck' }
+function adviseRecheck({ skip }: AdviceInputs): Advice {
+  return { action: { type: 'check', skip: skip.flagValues }, reason: 'needs-recheck' }
 }
 
-function wasRotated({ history }: StepInputs): boolean {
+function wasRotated({ history }: AdviceInputs): boolean {
   return history.decisions.some(({ kind }) => kind !== 'adopt')
 }

@@ -1,5 +1,5 @@
-import type { LockstepCommand } from '../../core/errors/command.js'
-import type { Step } from '../../core/errors/step.js'
+import type { LockstepCommand } from '../../core/steps/command.js'
+import type { Step } from '../../core/steps/step.js'
 import { formatList } from '../../core/text/format.js'
 import type { FamilyContext } from '../context/family.js'
 import type { Status } from '../regions/status.js'

@@ -1,6 +1,6 @@
 // The advice for a family that is failed over. It all leads to the failback.
 
-import { DESIRED_HSMS } from '../../core/model/active.js'
+import { DESIRED_HSMS } from '../../core/model/cluster-health.js'
 import { type Advice, type ChangeAdvice, withAlternative } from './advice.js'
 import {
   adviceForDrift,
@@ -8,11 +8,11 @@ import {
   failbackAction,
   waitOrTakeOver,
 } from './change-advice.js'
-import type { StepInputs } from './facts.js'
+import type { AdviceInputs } from './facts.js'
 import type { Reason } from './instructions.js'
 
 /** Advises the failback if a lost Region answers again, and returns null otherwise. */
-export function adviceForReturnedRegion(inputs: StepInputs): Advice | null {
+export function adviceForReturnedRegion(inputs: AdviceInputs): Advice | null {
   if (inputs.returned.length === 0) return null
   const failback = adviceForDrift(inputs) ?? adviseFailback(inputs)
   if (inputs.isInUse) return waitOrTakeOver(failback)
@@ -21,10 +21,10 @@ export function adviceForReturnedRegion(inputs: StepInputs): Advice | null {
 }
 
 /** Advises what is left of the failover, or else the failback. Returns null outside an outage. */
-export function adviceForOutage(inputs: StepInputs): Advice | null {
+export function adviceForOutage(inputs: AdviceInputs): Advice | null {
   if (inputs.status.outage === null) return null
   // A person who rotates during an outage, as after a leak, may not be able to wait for its end.
-  const isResumable = inputs.change === 'paused' && !inputs.toRepeat
+  const isResumable = inputs.changeOutcome === 'paused' && !inputs.rerunAfterPause
   return withAlternative(
     adviceForRemainingRegions(inputs) ?? adviseFailback(inputs),
     isResumable ? adviceForUnfinishedChange(inputs) : null,
@@ -35,7 +35,7 @@ export function adviceForOutage(inputs: StepInputs): Advice | null {
  * Advises a failback for when the lost Regions are back. Only a person can tell when that is, even
  * if AWS answers there.
  */
-export function adviseFailback(inputs: StepInputs): ChangeAdvice {
+export function adviseFailback(inputs: AdviceInputs): ChangeAdvice {
   return { action: failbackAction(inputs), reason: reasonToFailBack(inputs) }
 }
 
@@ -43,35 +43,41 @@ export function adviseFailback(inputs: StepInputs): ChangeAdvice {
  * Advises giving a cold cluster its HSMs: one that has only the first, or any if no cluster runs.
  * Returns null if there is no such cluster.
  */
-export function adviceForColdCluster({ skip, status }: StepInputs): Advice | null {
+export function adviceForColdCluster({ skip, status }: AdviceInputs): Advice | null {
   const clusters = status.regions.flatMap(({ region, clusters }) =>
     clusters.map(({ role, hsms }) => ({ region, role, count: hsms.length })),
   )
-  const isAllCold = skip.names.length === 0 && clusters.every(({ count }) => count === 0)
+  const isAllCold = skip.flagValues.length === 0 && clusters.every(({ count }) => count === 0)
   const cluster = clusters.find(
     ({ role, count }) => role === 'cold' && count < DESIRED_HSMS && (count > 0 || isAllCold),
   )
   if (cluster === undefined) return null
   const start = [cluster.region]
   return {
-    action: { type: 'dr failover', lost: skip.lost, start, skip: skip.names, onlyThisFamily: true },
+    action: {
+      type: 'dr failover',
+      lost: skip.lost,
+      start,
+      skip: skip.flagValues,
+      onlyThisFamily: true,
+    },
     reason: { type: 'too-few-hsms', names: start },
   }
 }
 
 /** Advises another failover if a Region that wasn't lost lacks HSMs, or doesn't work. */
-function adviceForRemainingRegions(inputs: StepInputs): Advice | null {
+function adviceForRemainingRegions(inputs: AdviceInputs): Advice | null {
   const { skip, isAnyBroken } = inputs
   if (skip.lost.length === 0) return null
   const failOverAgain: Advice = {
-    action: { type: 'dr failover', lost: skip.lost, skip: skip.names },
+    action: { type: 'dr failover', lost: skip.lost, skip: skip.flagValues },
     reason: 'broken-during-outage',
   }
   return adviceForColdCluster(inputs) ?? (isAnyBroken ? failOverAgain : null)
 }
 
-function reasonToFailBack({ returned, skip, toRepeat }: StepInputs): Reason {
-  if (toRepeat?.kind === 'failback') return 'failback-paused'
+function reasonToFailBack({ returned, skip, rerunAfterPause }: AdviceInputs): Reason {
+  if (rerunAfterPause?.kind === 'failback') return 'failback-paused'
   if (returned.length > 0) return { type: 'returned', names: returned.map(({ name }) => name) }
   return skip.lost.length > 0 ? { type: 'lost', names: skip.lost } : 'outage-open'
 }

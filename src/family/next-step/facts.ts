@@ -1,10 +1,10 @@
 // The facts from which a family's next step is chosen.
 
 import type { LockstepError } from '../../core/errors/errors.js'
-import type { RequiredChange, Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Skip } from '../../core/model/skip.js'
+import type { RequiredChange, Step } from '../../core/steps/step.js'
 import type { FamilyContext } from '../context/family.js'
 import type { ObservationsByRegion } from '../regions/condition.js'
 import { CONDITIONS, isRefusing } from '../regions/condition.js'
@@ -18,23 +18,24 @@ import {
 import { computeStatus, regionsWhere, type Status } from '../regions/status.js'
 import type { History } from '../state/history.js'
 import { liveLease } from '../state/lease.js'
+import type { FailbackAction } from './advice.js'
 
 /** What a command has found out beyond the family's states and secrets. */
 export interface RunFacts {
   /** What its logins and listings have shown. */
-  readonly seen?: ObservationsByRegion
+  readonly observations?: ObservationsByRegion
   /** A user with a password that works, and that no generation has. */
   readonly unknownPasswordOf?: HsmUserRef
   /** The changes that the command's findings call for. */
-  readonly needs?: readonly RequiredChange[]
+  readonly requiredChanges?: readonly RequiredChange[]
   /** The remedy of an error that would make any change fail. */
   readonly blockerRemedy?: Step | null
   /** The remedy of a finding that no change cures, but that is in no change's way either. */
   readonly otherRemedy?: Step | null
   /** Whether a change has just run to its end, or has paused. */
-  readonly change?: 'ended' | 'paused'
+  readonly changeOutcome?: 'ended' | 'paused'
   /** The paused change, if it must be run again because `rotate resume` wouldn't finish it. */
-  readonly toRepeat?: RepeatedChange | null
+  readonly rerunAfterPause?: RepeatedChange | null
   /** Set if the screen is about something else, so that a rotation isn't worth a step. */
   readonly omitsRotation?: boolean
   /** Set if the command was a failover. */
@@ -43,15 +44,8 @@ export interface RunFacts {
 
 /** A change that is finished by running it again. */
 export type RepeatedChange =
-  | { readonly kind: 'failback'; readonly flags: FailbackFlags }
+  | { readonly kind: 'failback'; readonly action: FailbackAction }
   | { readonly kind: 'rehearsal' }
-
-/** The flags that a step must keep when it repeats a failback. */
-export interface FailbackFlags {
-  readonly skip: readonly string[]
-  readonly except: readonly string[] | undefined
-  readonly 'no-keys': boolean
-}
 
 /** How a failover has ended. */
 export interface FailoverFacts {
@@ -66,7 +60,7 @@ export interface FailoverFacts {
 }
 
 /** A family as a command has read it, together with that command's own facts. */
-export interface StepInputs extends RunFacts {
+export interface AdviceInputs extends RunFacts {
   readonly family: FamilyContext
   readonly skip: Skip
   /** The Regions that could be read. */
@@ -83,27 +77,27 @@ export interface StepInputs extends RunFacts {
   readonly isAnyBroken: boolean
   /** Whether a run that may still be at work has a lease. */
   readonly isInUse: boolean
-  readonly needs: readonly RequiredChange[]
+  readonly requiredChanges: readonly RequiredChange[]
   /** The error for a state, the family's or its admins', that belongs to other clusters. */
   readonly foreignStateError: LockstepError | undefined
 }
 
 /** Returns a command's facts, together with all that follows from the Regions that it has read. */
-export function stepInputs(
+export function adviceInputs(
   family: FamilyContext,
   allRegions: RegionsByName,
   requestedSkip: Skip,
   facts: RunFacts = {},
-): StepInputs {
+): AdviceInputs {
   const regions = readableRegions(allRegions)
   const skip =
     requestedSkip.lost.length > 0
       ? requestedSkip
       : requestedSkip.withLost(lostRegions(family.settings, regions))
-  const status = computeStatus(family, allRegions, skip, facts.seen)
+  const status = computeStatus(family, allRegions, skip, facts.observations)
   const [foreignStateError] = [
     ...family.states.foreignErrors(),
-    ...(family.admins?.states.foreignErrors() ?? []),
+    ...(family.adminContext?.states.foreignErrors() ?? []),
   ]
   return {
     ...facts,
@@ -117,7 +111,7 @@ export function stepInputs(
     unreachable: regionsWhere(status, (condition) => condition === 'unreachable'),
     isAnyBroken: status.regions.some(({ condition }) => CONDITIONS[condition].needsRepair),
     isInUse: regions.some(({ state }) => liveLease(state.document, family.clock.now())),
-    needs: facts.needs ?? [],
+    requiredChanges: facts.requiredChanges ?? [],
     foreignStateError,
   }
 }

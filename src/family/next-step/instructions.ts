@@ -88,8 +88,11 @@ export type Precondition =
   | Verbatim
 
 /** Returns a step's instruction: its preconditions in order, and then the sentence of its reason. */
-export function formatInstruction(reason: Reason, after: readonly Precondition[] = []): string {
-  const [first, ...later] = after
+export function formatInstruction(
+  reason: Reason,
+  preconditions: readonly Precondition[] = [],
+): string {
+  const [first, ...later] = preconditions
   if (first === undefined) return formatReason(reason)
   const rest = formatInstruction(reason, later)
   if (first === 'traffic-back') return `When the traffic is back, ${uncapitalize(rest)}`

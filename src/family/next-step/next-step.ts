@@ -1,12 +1,14 @@
 // A family's one next step. Findings and errors say what is wrong, and this folder says what to do
 // first: facts.ts gathers what is known, choose-advice.ts decides, and to-step.ts finds the words.
+//
+// The steps in user-steps.ts and delivery.ts don't compete with any others, so they need no advice.
 
-import type { Step } from '../../core/errors/step.js'
 import type { Skip } from '../../core/model/skip.js'
+import type { Step } from '../../core/steps/step.js'
 import type { FamilyContext } from '../context/family.js'
 import type { RegionsByName } from '../regions/region.js'
 import { chooseAdvice } from './choose-advice.js'
-import { type RunFacts, stepInputs } from './facts.js'
+import { adviceInputs, type RunFacts } from './facts.js'
 import { toStep } from './to-step.js'
 
 /**
@@ -19,5 +21,5 @@ export function nextStep(
   skip: Skip,
   facts: RunFacts = {},
 ): Step | null {
-  return toStep(chooseAdvice(stepInputs(family, allRegions, skip, facts)), family)
+  return toStep(chooseAdvice(adviceInputs(family, allRegions, skip, facts)), family)
 }

@@ -3,8 +3,8 @@
 // of an error. So this file only selects a step, and says which family it's for.
 
 import { isDeepStrictEqual } from 'node:util'
-import { LockstepCommand } from '../../core/errors/command.js'
-import type { Step } from '../../core/errors/step.js'
+import { LockstepCommand } from '../../core/steps/command.js'
+import type { Step } from '../../core/steps/step.js'
 import { uncapitalize } from '../../core/text/format.js'
 
 /** A family's name with its next step. */

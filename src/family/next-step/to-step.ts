@@ -1,8 +1,8 @@
 // Turns advice into the sentence and the command that a person sees.
 
-import type { AnyCommand, LockstepCommand } from '../../core/errors/command.js'
-import type { Step } from '../../core/errors/step.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
+import type { AnyCommand, LockstepCommand } from '../../core/steps/command.js'
+import type { Step } from '../../core/steps/step.js'
 import type { FamilyContext } from '../context/family.js'
 import type { Action, Advice, ChangeAction } from './advice.js'
 import { formatInstruction } from './instructions.js'
@@ -12,10 +12,10 @@ export function toStep(advice: Advice, family: FamilyContext): Step
 export function toStep(advice: Advice | null, family: FamilyContext): Step | null
 export function toStep(advice: Advice | null, family: FamilyContext): Step | null {
   if (advice === null) return null
-  const { action, reason, after, alternative } = advice
+  const { action, reason, preconditions, alternative } = advice
   const command = toCommand(action, family)
   return {
-    instruction: formatInstruction(reason, after),
+    instruction: formatInstruction(reason, preconditions),
     ...(command && { command }),
     ...(alternative && { alternative: toStep(alternative, family) }),
   }
@@ -23,6 +23,8 @@ export function toStep(advice: Advice | null, family: FamilyContext): Step | nul
 
 function toCommand(action: Action, family: FamilyContext): AnyCommand | undefined {
   switch (action.type) {
+    case 'none':
+      return undefined
     case 'remedy':
       return action.command
     case 'rotate admin':

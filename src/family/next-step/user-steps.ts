@@ -3,7 +3,6 @@
 // them judges by majority, since only a person knows which password is the right one.
 
 import type { LockstepError } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
 import { type Io, rerunCommand } from '../../core/io/io.js'
 import {
   findUser,
@@ -14,6 +13,7 @@ import {
 import type { Credential } from '../../core/model/password.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { UtilityName } from '../../core/model/utility.js'
+import type { Step } from '../../core/steps/step.js'
 import { formatList } from '../../core/text/format.js'
 import { capabilitiesOf, type ManualAction } from '../../hsm/api/capabilities.js'
 import type { UserListing } from '../../hsm/api/hsm-client.js'
@@ -156,7 +156,7 @@ export function stepAfterFailedWrite(
 export function verifyStep(scope: CommandScope, user: HsmUserRef, purpose: string): Step {
   return {
     instruction: `${purpose} (a refusal counts as one failed login):`,
-    command: scope.command('users verify', { user: userFlagOf(user), skip: scope.skip.names }),
+    command: scope.command('users verify', { user: userFlagOf(user), skip: scope.skip.flagValues }),
   }
 }
 
@@ -206,7 +206,7 @@ export function setPasswordStep(
     user: userFlagOf(user),
     to: targetIdsOf(listings),
     admin,
-    skip: scope.skip.names,
+    skip: scope.skip.flagValues,
     password: passwordFlagOf(scope),
   }
   return { instruction: `${purpose}:`, command: scope.command('users set-password', flags) }

@@ -28,8 +28,8 @@ interface Sender {
 const DELIVERY_TIMEOUT_SECONDS = 10
 
 /**
- * Sends a message to all receivers in the `notify` setting at once. A receiver that fails or hangs
- * only causes a warning.
+ * Sends a message to all receivers in the `notify` setting in parallel. A receiver that fails or
+ * hangs only causes a warning.
  */
 export async function notify(
   family: FamilyContext,

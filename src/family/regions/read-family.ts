@@ -1,4 +1,4 @@
-// Reads all Regions of a family at once, and so learns whether it's failed over.
+// Reads all Regions of a family in parallel, and so learns whether it's failed over.
 
 import { catchExpected, hasCode, LockstepError, withoutErrors } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
@@ -31,7 +31,7 @@ export interface RegionResponse {
 
 /**
  * Reads all Regions that `--skip` doesn't name, and waits only briefly for those that are lost.
- * @throws {LockstepError} as `readRegions` does
+ * @throws {LockstepError} as `readRegionsWaitingForLost` does
  */
 export async function readFamily(
   family: FamilyContext,
@@ -46,14 +46,17 @@ export async function readFamily(
  * @throws {LockstepError} `USAGE`, as `includedRegions` does. An error about the state's passphrase
  *   is thrown too, because all Regions share that passphrase.
  */
-export async function readRegions(family: FamilyContext, skip: Skip): Promise<RegionsByName> {
+export async function readRegionsWaitingForLost(
+  family: FamilyContext,
+  skip: Skip,
+): Promise<RegionsByName> {
   const requests = includedRegions(family.settings, skip).map((name) => fetchRegion(family, name))
   return regionsFromResponses(family, await Promise.all(requests))
 }
 
 /**
- * Calls `fetchOne` for all Regions that `--skip` doesn't name. It calls them at once, since only
- * their states say which are lost.
+ * Calls `fetchOne` for all Regions that `--skip` doesn't name. It calls them in parallel, since
+ * only their states say which are lost.
  * @returns the responses in the family's order, without those of lost Regions that were too slow,
  *   and a `skip` that includes the lost Regions
  */

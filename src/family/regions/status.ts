@@ -9,7 +9,7 @@ import type { FamilyContext } from '../context/family.js'
 import { credentialsOf, hasAllCredentials, includesCredential } from '../secrets/credentials.js'
 import type { ClusterSettings, FamilySettings } from '../settings/settings.js'
 import type { PasswordName } from '../state/decisions.js'
-import type { ChangingKind } from '../state/document.js'
+import type { UnfinishedChangeKind } from '../state/document.js'
 import {
   countsAsStopped,
   type Generation,
@@ -49,7 +49,7 @@ export interface Status {
   /** The state of the worst Region that is neither skipped nor lost. */
   readonly state: Exclude<RegionStatus['state'], 'skipped' | 'lost'>
   /** The kind of the change that a Region has yet to finish, if any. */
-  readonly unfinished: ChangingKind | null
+  readonly unfinished: UnfinishedChangeKind | null
   /** Null unless the family is failed over. */
   readonly outage: OutageStatus | null
   /**
@@ -387,6 +387,6 @@ function generationStatus(settings: FamilySettings, generation: Generation): Gen
 }
 
 /** Returns the kind of the change that is unfinished in any of these Regions. */
-export function unfinishedKindIn(regions: Iterable<Region>): ChangingKind | null {
+export function unfinishedKindIn(regions: Iterable<Region>): UnfinishedChangeKind | null {
   return [...regions].flatMap(({ state }) => unfinishedKind(state.document) ?? [])[0] ?? null
 }

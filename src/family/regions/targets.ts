@@ -1,6 +1,6 @@
 import { LockstepError } from '../../core/errors/errors.js'
-import { requireActive } from '../../core/model/active.js'
 import { activeHsms, type Cluster, formatCluster } from '../../core/model/cluster.js'
+import { requireActive } from '../../core/model/cluster-health.js'
 import { Skip } from '../../core/model/skip.js'
 import type { UtilityName } from '../../core/model/utility.js'
 import { activeTargets, type Target } from '../../hsm/api/target.js'

@@ -2,7 +2,7 @@
 // exit code, its notification and its record follow from it.
 
 import { EXIT, exitCodeOf, LockstepError } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
+import type { Step } from '../../core/steps/step.js'
 import type { FamilyOutcome } from '../context/families.js'
 import { LeaseLostError } from '../state/stored-state.js'
 import type { Finding } from './findings.js'

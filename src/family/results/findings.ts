@@ -5,8 +5,8 @@ import {
   LockstepError,
   Message,
 } from '../../core/errors/errors.js'
-import type { ManualRemedy, Remedy, RequiredChange, Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
+import type { ManualRemedy, Remedy, RequiredChange, Step } from '../../core/steps/step.js'
 
 /**
  * The codes that occur only in findings. docs/scripts.md explains them. A finding that comes from a
@@ -73,7 +73,7 @@ const NOT_READY_CODES: readonly ErrorCode[] = [
 export class Findings {
   readonly all: Finding[] = []
   /** The changes that these findings call for. */
-  readonly needs: RequiredChange[] = []
+  readonly requiredChanges: RequiredChange[] = []
 
   constructor(private readonly region: RegionName | null) {}
 
@@ -85,7 +85,7 @@ export class Findings {
     remedy: Remedy,
   ): void {
     if (typeof remedy === 'object' && 'needs' in remedy) {
-      this.needs.push(remedy)
+      this.requiredChanges.push(remedy)
       this.#push(severity, code, message, null, { needs: remedy.needs })
     } else this.#push(severity, code, message, remedy)
   }
@@ -104,7 +104,10 @@ export class Findings {
   }
 
   /** Runs `work`. If that throws a `LockstepError`, adds it as a finding and returns null. */
-  async tryOrAdd<T>(work: () => T | Promise<T>, severity?: Finding['severity']): Promise<T | null> {
+  async catchAsFinding<T>(
+    work: () => T | Promise<T>,
+    severity?: Finding['severity'],
+  ): Promise<T | null> {
     const result = await catchExpected(Promise.resolve().then(work))
     if (!(result instanceof LockstepError)) return result
     this.addError(result, severity)
@@ -150,13 +153,13 @@ export function mergeFindings(results: readonly { findings: readonly Finding[] }
   ]
 }
 
-/** Tells whether a finding says that keys are missing, differ, or couldn't be compared. */
+/** Tells whether a finding has one of the codes that begin with `KEYS_`. */
 export function isAboutKeys({ code }: Finding): boolean {
   return code.startsWith('KEYS_')
 }
 
 /** Returns the changes that findings call for. */
-export function needsOf(findings: readonly Finding[]): RequiredChange[] {
+export function requiredChangesOf(findings: readonly Finding[]): RequiredChange[] {
   return findings.flatMap(({ needs }) => (needs ? { needs } : []))
 }
 

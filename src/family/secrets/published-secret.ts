@@ -120,8 +120,8 @@ export class PublishedSecret {
       this.#version = version
     } catch (error) {
       if (!hasCode(error, 'SECRET_UNUSABLE') || this.format !== APPLICATION_FORMAT) throw error
-      if (error instanceof SecretInUseError) throw error.withRemedy(OTHER_FORM_REMEDY)
-      throw (error as LockstepError).withRemedy({
+      if (error instanceof SecretInUseError) throw error.appendRemedy(OTHER_FORM_REMEDY)
+      throw (error as LockstepError).appendRemedy({
         instruction: `${OTHER_FORM_REMEDY} If it's only a placeholder that no application reads, empty it, and lockstep fills it:`,
         command: this.secret.awsCommand('put-secret-value', { value: '{}' }),
       })

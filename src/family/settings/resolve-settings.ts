@@ -5,9 +5,9 @@ import { UNIVERSAL_UTILITY } from '../../hsm/client-config/installation.js'
 import { type PasswordSource, parsePasswordSource, splitKind } from './password-source.js'
 import type { ClusterEntry, FamilyEntry, LocalEntry } from './schema.js'
 import type {
+  ClusterOrRegionSettings,
   ClusterSettings,
   FamilySettings,
-  LocalSettings,
   Receiver,
   StateLocation,
 } from './settings.js'
@@ -77,7 +77,10 @@ function toLocalSettings(
     adminPassword: toSource(entry['admin-password'], context),
   }
 
-  function inherit(local: LocalEntry, defaults: typeof familyAdmin): Omit<LocalSettings, 'region'> {
+  function inherit(
+    local: LocalEntry,
+    defaults: typeof familyAdmin,
+  ): Omit<ClusterOrRegionSettings, 'region'> {
     const profile = local.profile ?? entry.profile
     const password = local['admin-password']
     return {

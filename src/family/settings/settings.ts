@@ -1,7 +1,7 @@
 import type { AwsScope, Identity } from '../../aws/aws.js'
-import type { GlobalFlags } from '../../core/errors/global-flags.js'
 import type { ClusterId, RegionName } from '../../core/ids.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
+import type { GlobalFlags } from '../../core/steps/global-flags.js'
 import type { Signers } from '../../hsm/approvals/signers.js'
 import type { Installation } from '../../hsm/client-config/installation.js'
 import type { PasswordSource } from './password-source.js'
@@ -10,7 +10,7 @@ import type { PasswordSource } from './password-source.js'
  * The settings of a cluster, or of a Region that has only backups. Those that lockstep.yaml doesn't
  * give for it are inherited.
  */
-export interface LocalSettings extends AwsScope {
+export interface ClusterOrRegionSettings extends AwsScope {
   readonly admin: HsmUserRef
   readonly adminPassword: PasswordSource
   /** The name of the applications' secret. The same for all clusters in a Region. */
@@ -18,7 +18,7 @@ export interface LocalSettings extends AwsScope {
 }
 
 /** A cluster that lockstep.yaml names. */
-export interface ClusterSettings extends LocalSettings {
+export interface ClusterSettings extends ClusterOrRegionSettings {
   readonly clusterId: ClusterId
   readonly role: 'source' | 'destination' | 'cold'
 }
@@ -50,7 +50,7 @@ export interface FamilySettings extends Installation {
   /** The family's clusters: the source, then the destinations, then the cold clusters. */
   readonly members: readonly [ClusterSettings, ...ClusterSettings[]]
   /** The Regions that have only backups, and no cluster. */
-  readonly backupRegions: readonly LocalSettings[]
+  readonly backupRegions: readonly ClusterOrRegionSettings[]
   /** The members' Regions in their order, then the `backupRegions`. */
   readonly regions: readonly RegionName[]
   /**
@@ -116,12 +116,18 @@ export function settingsOfAdmins(settings: FamilySettings): FamilySettings | nul
 }
 
 /** Returns the settings of each cluster, and then those of each Region that has only backups. */
-export function localSettingsOf({ members, backupRegions }: FamilySettings): LocalSettings[] {
+export function localSettingsOf({
+  members,
+  backupRegions,
+}: FamilySettings): ClusterOrRegionSettings[] {
   return [...members, ...backupRegions]
 }
 
 /** Returns the settings of each cluster in a Region, or the Region's own if it has only backups. */
-export function settingsIn(settings: FamilySettings, region: RegionName): LocalSettings[] {
+export function settingsIn(
+  settings: FamilySettings,
+  region: RegionName,
+): ClusterOrRegionSettings[] {
   return localSettingsOf(settings).filter((local) => local.region === region)
 }
 

@@ -1,8 +1,8 @@
-import { LockstepCommand } from '../../core/errors/command.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import type { HsmId, RegionName } from '../../core/ids.js'
 import { type Cluster, formatCluster } from '../../core/model/cluster.js'
 import type { Skip } from '../../core/model/skip.js'
+import { LockstepCommand } from '../../core/steps/command.js'
 import { formatList } from '../../core/text/format.js'
 import type { FamilySettings } from './settings.js'
 

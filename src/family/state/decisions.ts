@@ -1,6 +1,6 @@
 // What follows from each kind of decision in a state's history, for as long as it's the last one.
 
-import type { ChangingKind, DecisionKind, RegionState } from './document.js'
+import type { DecisionKind, RegionState, UnfinishedChangeKind } from './document.js'
 
 /** The only three words with which screens tell a user's passwords apart. */
 export type PasswordName = 'new' | 'current' | 'previous'
@@ -11,7 +11,7 @@ interface DecisionRules {
   /**
    * The `changing.kind` that a Region's state has while this decision is being carried out there.
    */
-  readonly carriedOutBy: ChangingKind
+  readonly carriedOutBy: UnfinishedChangeKind
   /** Whether applications count as having its password before any Region has been changed. */
   readonly isInEffectAtOnce: boolean
   /**

@@ -63,8 +63,9 @@ const attribution = decisionSchema.pick({ at: true, by: true, reason: true })
 const outageSchema = attribution.extend({
   lost: z.array(z.string().refine(isRegionName)).min(1),
   /**
-   * When a later failover last named the same Regions. In between, the family may have failed over
-   * to one of them. The outage in that Region's state must not count as the latest.
+   * When the same Regions were last declared lost again. The family may have failed over to one of
+   * them in between, so that two outages are open. This time then shows that this one is the
+   * latest.
    */
   repeatedAt: time.optional(),
   /**
@@ -136,7 +137,7 @@ export const stateSchema = z.strictObject({
    * clusters should get.
    */
   decisions: z.array(decisionSchema),
-  /** The failovers in which this Region has remained, oldest first. Only the last can be open. */
+  /** The outages that this Region has survived, oldest first. Only the last can be open. */
   outages: z.array(outageSchema),
   /** The generation that this Region's applications were last given. */
   lastPublished: id.nullable(),
@@ -193,10 +194,10 @@ type UserRecord = z.output<typeof userRecordSchema>
 export type Refusal = z.output<typeof refusalSchema>
 
 /** A change that has begun in a Region, and hasn't ended. */
-export type Changing = z.output<typeof changingSchema>
+export type UnfinishedChange = z.output<typeof changingSchema>
 
 /** What a state calls an unfinished change. It outlasts the command that began the change. */
-export type ChangingKind = Changing['kind']
+export type UnfinishedChangeKind = UnfinishedChange['kind']
 
 /**
  * The result of parsing a stored document: a valid `state`, a sentence about its `damage` that

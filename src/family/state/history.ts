@@ -7,10 +7,10 @@ import { canonicalUser, type HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
 import { DECISION_RULES, rulesOfLastDecision } from './decisions.js'
 import {
-  type ChangingKind,
   type Decision,
   type Generation,
   type RegionState,
+  type UnfinishedChangeKind,
   userRecord,
 } from './document.js'
 import { wasRefused } from './refusals.js'
@@ -71,7 +71,7 @@ export function isUnfinished(state: RegionState): boolean {
 }
 
 /** Returns the kind of change that is unfinished in a Region, or null if none is. */
-export function unfinishedKind(state: RegionState): ChangingKind | null {
+export function unfinishedKind(state: RegionState): UnfinishedChangeKind | null {
   if (state.changing) return state.changing.kind
   return isPending(state) ? rulesOfLastDecision(state).carriedOutBy : null
 }
@@ -86,7 +86,11 @@ export function awaitsDecidedChange(state: RegionState): boolean {
  * @param stored the merged history as it's stored
  * @param chosen the same, with what the run has chosen
  */
-export function changingKindOf(state: RegionState, stored: History, chosen: History): ChangingKind {
+export function changingKindOf(
+  state: RegionState,
+  stored: History,
+  chosen: History,
+): UnfinishedChangeKind {
   return hasSameDecision(stored, chosen)
     ? (unfinishedKind(state) ?? 'repair')
     : rulesOfLastDecision(chosen).carriedOutBy

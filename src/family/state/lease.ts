@@ -23,8 +23,9 @@ export function liveLease({ lease }: RegionState, now: number): StoredLease | nu
 }
 
 /**
- * Returns the lease of a run that was killed on this host, until it has expired and the Region has
- * no unfinished change. A run that has ended, but couldn't release its lease, looks the same.
+ * Returns the lease of a run that was killed on this host, if that lease hasn't expired or the
+ * Region's change is unfinished. A run that has ended, but couldn't release its lease, looks the
+ * same.
  */
 export function killedLease(state: RegionState, now: number): StoredLease | null {
   const lease = isUnfinished(state) ? state.lease : unlessExpired(state.lease, now)

@@ -1,11 +1,11 @@
-import { ExternalCommand } from '../../core/errors/command.js'
 import { type HsmUserRef, normalizeUserType } from '../../core/model/hsm-user.js'
 import type { UtilityName } from '../../core/model/utility.js'
+import { ExternalCommand } from '../../core/steps/command.js'
 import { shellQuote } from '../../core/text/format.js'
 
 /**
- * How the two utilities differ. Code outside `hsm/` reads these fields instead
- * of comparing a utility's name.
+ * How the two utilities differ. Code outside `hsm/` and `config-generation/` reads these fields
+ * instead of comparing a utility's name.
  */
 interface Capabilities {
   /** The utility's name in a sentence. */
@@ -27,7 +27,10 @@ interface Capabilities {
    * known to create a missing user.
    */
   readonly copyReplacesPassword: boolean
-  /** Whether a quorum can approve a copy. */
+  /**
+   * Whether a quorum can approve a copy. For CMU, that is assumed, since AWS doesn't document it.
+   * `users sync` tries it, but a rotation doesn't rely on it.
+   */
   readonly copyTakesApproval: boolean
   /** The names of AWS's commands, for plans and remedies. */
   readonly commands: Readonly<Record<'setPassword' | 'copyUser', string>>

@@ -47,8 +47,8 @@ export class SessionPool {
   }
 
   /**
-   * Pings the open sessions with these clusters, all at once, and closes those that no longer reach
-   * every HSM. An idle connection may have been dropped.
+   * Pings the open sessions with these clusters, all in parallel, and closes those that no longer
+   * reach every HSM. An idle connection may have been dropped.
    * @param role pings only the sessions of this role, if given
    * @returns whether it has closed any
    */

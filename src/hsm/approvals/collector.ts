@@ -1,6 +1,5 @@
 import { access, constants, mkdir, unlink } from 'node:fs/promises'
 import { getOrCreate } from '../../core/collections.js'
-import { LockstepCommand } from '../../core/errors/command.js'
 import {
   catchExpected,
   LockstepError,
@@ -11,6 +10,7 @@ import { type Clock, isoTime } from '../../core/io/clock.js'
 import type { Io } from '../../core/io/io.js'
 import { fileError, writeFileAtomically } from '../../core/os/files.js'
 import type { runShell } from '../../core/os/shell.js'
+import { LockstepCommand } from '../../core/steps/command.js'
 import { formatMinute } from '../../core/text/format.js'
 import { formatJson } from '../../core/text/printable.js'
 import type { UnsignedToken } from '../api/hsm-client.js'
@@ -83,7 +83,7 @@ export class SignatureCollector {
   }
 
   /**
-   * Asks all signers at once, until enough have signed or too many have failed.
+   * Asks all signers in parallel, until enough have signed or too many have failed.
    * @param until the deadline, in milliseconds since 1970
    * @returns the signatures by signer's name, or null if the time has run out
    */

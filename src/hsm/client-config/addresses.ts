@@ -26,8 +26,8 @@ const CONNECT_TIMEOUT_MS = 3_000
 
 /**
  * Finds the address at which an HSM accepts TCP connections. Its IPv4 and IPv6 addresses are tried
- * at once, but the second choice counts only if the preferred one fails. If the faster one won, we
- * could choose a nearer host in another network that has the same private IPv4 address.
+ * in parallel, but the second choice counts only if the preferred one fails. If the faster one won,
+ * we could choose a nearer host in another network that has the same private IPv4 address.
  * @returns the address that answered, with empty `failures`. If none answered, the preferred
  *   address, with one failure for each address.
  */

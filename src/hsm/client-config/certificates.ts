@@ -51,7 +51,7 @@ export function findCertificateFault(
     try {
       accessSync(path, constants.R_OK)
     } catch (error) {
-      return fileError(error, 'read', path).withRemedy(
+      return fileError(error, 'read', path).appendRemedy(
         "The utility needs this file. If it's elsewhere, correct its path in the host's client config.",
       )
     }

@@ -1,8 +1,8 @@
 // Recognizes CloudHSM CLI's prompts, and runs the commands that ask no questions.
 
 import type { Target } from '../api/target.js'
-import { isBusy } from '../driver/busy.js'
-import type { Dialog } from '../driver/dialog.js'
+import { isBusy } from '../common/busy.js'
+import type { Dialog } from '../common/dialog.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
 
 /**
@@ -52,7 +52,7 @@ export async function runQuery(
   command: string,
 ): Promise<CliAnswer> {
   const line = `${command} --cluster-id ${clusterId}`
-  const { verbatim } = await dialog.enter({ line }, ['command'])
+  const { verbatim } = await dialog.typeLine({ line }, ['command'])
   return parseAnswer(verbatim)
 }
 

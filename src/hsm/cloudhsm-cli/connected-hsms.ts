@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { systemClock } from '../../core/io/clock.js'
 import { type HsmFailure, parseOutput } from '../api/hsm-client.js'
 import type { Target, TargetId } from '../api/target.js'
-import { isBusy } from '../driver/busy.js'
+import { isBusy } from '../common/busy.js'
 import { type CliDialog, queryData, runQuery } from './commands.js'
 import { anyTextSchema } from './fields.js'
 

@@ -1,6 +1,6 @@
-import { LockstepCommand } from '../../core/errors/command.js'
 import { LockstepError, Message } from '../../core/errors/errors.js'
 import { formatCluster, hasAddress } from '../../core/model/cluster.js'
+import { LockstepCommand } from '../../core/steps/command.js'
 import type { Target } from '../api/target.js'
 import type { HostConfig } from '../client-config/host-config.js'
 

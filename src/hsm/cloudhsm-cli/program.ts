@@ -1,8 +1,8 @@
 // Finds out which version of CloudHSM CLI is installed, and which features it has.
 import { LockstepError } from '../../core/errors/errors.js'
 import type { ClientOptions } from '../api/hsm-client.js'
-import { findProgram, notStartedError, type Program, startProgram } from '../driver/program.js'
-import { SessionFolder } from '../driver/session-folder.js'
+import { findProgram, notStartedError, type Program, startProgram } from '../common/program.js'
+import { SessionFolder } from '../common/session-folder.js'
 import type { TerminalDriver } from '../pty/terminal-driver.js'
 import { withoutLog } from './log.js'
 

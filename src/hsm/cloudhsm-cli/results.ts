@@ -8,7 +8,7 @@ import {
   UnexpectedOutputError,
   type UtilityResult,
 } from '../api/hsm-client.js'
-import { isBusy } from '../driver/busy.js'
+import { isBusy } from '../common/busy.js'
 import type { CliAnswer } from './json-answer.js'
 import { type CliUser, inconsistentKeys, listedUserSchema, sameRole } from './list-users.js'
 

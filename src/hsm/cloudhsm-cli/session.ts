@@ -17,8 +17,8 @@ import {
   type WriteOptions,
 } from '../api/hsm-client.js'
 import { hasSeveralHsms, type Target, type TargetId } from '../api/target.js'
-import type { DialogCommand, Question } from '../driver/dialog.js'
-import type { SessionFolder } from '../driver/session-folder.js'
+import type { DialogCommand, Question } from '../common/dialog.js'
+import type { SessionFolder } from '../common/session-folder.js'
 import { type CliDialog, type CliPrompt, queryData, requireEveryHsmAnswers } from './commands.js'
 import type { ConnectedHsms } from './connected-hsms.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
@@ -130,7 +130,7 @@ export class CliSession implements UtilitySession {
   /** Sends `logout` to each cluster on which this session has logged in. */
   async logout(): Promise<void> {
     for (const target of this.#loggedIn.values()) {
-      await this.dialog.run([target], () =>
+      await this.dialog.runExclusive([target], () =>
         this.dialog.retry(() => queryData(this.dialog, target, 'logout')),
       )
       this.#loggedIn.delete(target.id)
@@ -225,7 +225,7 @@ export class CliSession implements UtilitySession {
   /**
    * Checks that no other admin's token blocks a new one. It generates and deletes a test token,
    * unless the list shows that no other admin has a token. AWS's pages disagree on whether several
-   * admins can have tokens at once, so trying is the only way to know.
+   * admins can have tokens at the same time, so trying is the only way to know.
    */
   async requireNoBlockingToken(target: Target, admin: HsmUserRef): Promise<void> {
     const tokens = await this.dialog.read([target], () => this.#listTokens(target))
@@ -314,7 +314,7 @@ export class CliSession implements UtilitySession {
     interpret: (answer: CliAnswer, answered: number) => UtilityResult,
   ): Promise<UtilityResult> {
     const work = async () => {
-      const { reply, answered } = await this.dialog.send({ ...command, ends: ['command'] })
+      const { reply, answered } = await this.dialog.sendCommand({ ...command, ends: ['command'] })
       const result = interpret(parseAnswer(reply.verbatim), answered)
       if (result.kind === 'done' && answered < command.questions.length) {
         throw new UnexpectedOutputError(
@@ -326,7 +326,7 @@ export class CliSession implements UtilitySession {
       }
       return result
     }
-    return this.dialog.execute(
+    return this.dialog.runLoginOrWrite(
       targets,
       work,
       (target) => requireEveryHsmAnswers(this.dialog, target),

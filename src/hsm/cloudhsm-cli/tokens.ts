@@ -3,7 +3,7 @@
 import * as z from 'zod'
 import { isUserName } from '../../core/model/hsm-user.js'
 import type { ApproverSignature, UnsignedToken } from '../api/hsm-client.js'
-import { digestSchema, fromBase64, parseTokenFile, toBase64 } from '../driver/token-file.js'
+import { digestSchema, fromBase64, parseTokenFile, toBase64 } from '../common/token-file.js'
 import { countSchema, lenientArray } from './fields.js'
 
 /**

@@ -5,10 +5,10 @@ import type { Target } from '../api/target.js'
 import { cmuSessionConfig, mergedCmuConfig, numberedServers } from '../client-config/cmu.js'
 import { findConfigEntry } from '../client-config/entries.js'
 import { type HostConfig, serverIdOf } from '../client-config/host-config.js'
-import { Dialog } from '../driver/dialog.js'
-import { findProgram, notStartedError, startProgram } from '../driver/program.js'
-import { explainFailedStart, routeTargets } from '../driver/routes.js'
-import { SessionFolder } from '../driver/session-folder.js'
+import { Dialog } from '../common/dialog.js'
+import { findProgram, notStartedError, startProgram } from '../common/program.js'
+import { explainFailedStart, routeTargets } from '../common/routes.js'
+import { SessionFolder } from '../common/session-folder.js'
 import { findCmuPrompt } from './screens.js'
 import { type CmuDialog, CmuServers } from './servers.js'
 import { CmuSession } from './session.js'
@@ -55,7 +55,7 @@ export class CmuClient implements HsmClient {
     const { dialog } = await this.#connect([target], signal)
     const { prompt } = await dialog
       .read([target], () =>
-        dialog.enter({ line: DUMMY_LOGIN }, ['password', 'global', 'retryIgnoreAbort']),
+        dialog.typeLine({ line: DUMMY_LOGIN }, ['password', 'global', 'retryIgnoreAbort']),
       )
       .finally(() => dialog.close())
     this.#asksForPasswords = prompt === 'password'

@@ -2,7 +2,7 @@
 
 import { nonBlankLines } from '../../core/text/format.js'
 import { type RefusalReason, UnexpectedOutputError, type UtilityResult } from '../api/hsm-client.js'
-import { isBusy, isBusyResult } from '../driver/busy.js'
+import { isBusy, isBusyResult } from '../common/busy.js'
 import { matchLines } from '../pty/output.js'
 
 /**
@@ -50,11 +50,11 @@ export function findLostConnection(text: string): string | undefined {
 }
 
 /**
- * Returns the result of a command that went to one server. Global mode prints
- * `<command> success on server N(<label>)`, or `<command> on server N(<label>) success` in one
- * public transcript. Server mode prints `<command> success`.
- * Sources: AWS CloudHSM User Guide, `syncUser`, `syncKey`; a sibling product's guide for
- * `loginHSM`.
+ * Returns the result of a command that went to one server. Global mode prints `<command> success on
+ * server N(<label>)`, or `<command> on server N(<label>) success` in one public transcript. Server
+ * mode prints `<command> success`.
+ * Sources: AWS CloudHSM User Guide, `syncUser`, `syncKey`; for `loginHSM`, Alibaba Cloud's guide to
+ * `hsm_mgmt_tool`, which is another build of the same program.
  * @param needsSuccessLine false for `changePswd` and `createUser`, whose samples in the guide have
  *   no success line. An otherwise empty reply then counts as success too.
  * @throws {UnexpectedOutputError} if the reply names another server
@@ -93,7 +93,8 @@ export function parseLogin(
 /**
  * Returns the result of `syncUser`. Success needs the code 0 from both the extract and the insert
  * step, and a success line.
- * Source: AWS CloudHSM User Guide, `syncUser`; a sibling product's guide for the other wording.
+ * Source: AWS CloudHSM User Guide, `syncUser`; for the other wording, Oracle's guide to
+ * `user_mgmt_util`, which is another build of the same program.
  */
 export function parseSyncUser(text: string): UtilityResult {
   const codes = new Map(

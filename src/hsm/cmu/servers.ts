@@ -2,7 +2,7 @@ import type { HsmUser } from '../../core/model/hsm-user.js'
 import { UnexpectedOutputError } from '../api/hsm-client.js'
 import type { Target } from '../api/target.js'
 import { hostnameOf } from '../client-config/addresses.js'
-import type { Dialog, WaitingFor } from '../driver/dialog.js'
+import type { Dialog, WaitingFor } from '../common/dialog.js'
 import type { Reply } from '../pty/output.js'
 import { isUserRow, parseListUsers } from './list-users.js'
 import { findLostConnection, parseRefusal, type ServerName } from './results.js'
@@ -33,7 +33,7 @@ export class CmuServers {
       return targets.filter((target) => addressOf(target) === (failed[0] ?? connecting))
     }
     const banner = parseBanner((await dialog.begin(targets, waitingFor)).text)
-    await dialog.run(targets, async () => {
+    await dialog.runExclusive(targets, async () => {
       const missing = targets.find((target) => !banner.connected.includes(addressOf(target)))
       if (banner.limited)
         throw new UnexpectedOutputError(
@@ -61,7 +61,7 @@ export class CmuServers {
     const { serverId } = this.nameOf(target)
     if (this.#selectedId === serverId) return 'server'
     await this.selectAll()
-    const reply = await this.dialog.enter({ line: `server ${serverId}` }, ['server', 'global'])
+    const reply = await this.dialog.typeLine({ line: `server ${serverId}` }, ['server', 'global'])
     if (
       serverIdOfPrompt(reply.promptLine) !== serverId ||
       !/Server is in '[^']*' mode/.test(reply.text)
@@ -79,7 +79,7 @@ export class CmuServers {
   /** Switches to global mode, in which the next commands reach all servers. */
   async selectAll(): Promise<void> {
     if (this.#selectedId === null) return
-    await this.dialog.enter({ line: 'exit' }, ['global'])
+    await this.dialog.typeLine({ line: 'exit' }, ['global'])
     this.#selectedId = null
   }
 
@@ -97,7 +97,7 @@ export class CmuServers {
   async query(line: string, target?: Target): Promise<string> {
     if (target === undefined) await this.selectAll()
     const prompt = target === undefined ? 'global' : await this.select(target)
-    const text = this.textOf(await this.dialog.enter({ line }, [prompt]))
+    const text = this.textOf(await this.dialog.typeLine({ line }, [prompt]))
     await this.#throwIfBusyOrLost(text)
     return text
   }
@@ -107,7 +107,7 @@ export class CmuServers {
    * @throws {HsmFailure}
    */
   async listUsers(target: Target): Promise<readonly HsmUser[]> {
-    const { text, verbatim } = await this.dialog.enter({ line: 'listUsers' }, [
+    const { text, verbatim } = await this.dialog.typeLine({ line: 'listUsers' }, [
       await this.select(target),
     ])
     await this.#throwIfBusyOrLost(

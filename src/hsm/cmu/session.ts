@@ -12,8 +12,8 @@ import {
   type WriteOptions,
 } from '../api/hsm-client.js'
 import type { Target } from '../api/target.js'
-import type { DialogCommand, Question } from '../driver/dialog.js'
-import type { SessionFolder } from '../driver/session-folder.js'
+import type { DialogCommand, Question } from '../common/dialog.js'
+import type { SessionFolder } from '../common/session-folder.js'
 import { requireOneWord } from '../pty/safe-input.js'
 import { parseLogin, parseResult, parseSyncUser } from './results.js'
 import type { CmuPrompt } from './screens.js'
@@ -108,7 +108,7 @@ export class CmuSession implements UtilitySession {
 
   /** Sends `logoutHSM` to all HSMs of the session. */
   async logout(): Promise<void> {
-    await this.dialog.run(this.servers.targets, () =>
+    await this.dialog.runExclusive(this.servers.targets, () =>
       this.dialog.retry(() => this.servers.query('logoutHSM')),
     )
   }
@@ -204,7 +204,7 @@ export class CmuSession implements UtilitySession {
     // Only global mode understands `quit`.
     if (this.dialog.driver.prompt() === 'server') {
       await this.dialog
-        .run(this.servers.targets, () => this.servers.selectAll())
+        .runExclusive(this.servers.targets, () => this.servers.selectAll())
         .catch(() => undefined)
     }
     await this.dialog.close()
@@ -243,21 +243,21 @@ export class CmuSession implements UtilitySession {
   ): Promise<UtilityResult> {
     const work = async () => {
       const mode = await this.servers.select(selectedTarget)
-      const { reply, answered } = await this.dialog.send({
+      const { reply, answered } = await this.dialog.sendCommand({
         ...command,
         ends: [mode, 'retryIgnoreAbort'],
       })
       // CMU shows its Retry/Ignore/Abort menu after a failure. The command went to only one server,
       // so aborting changes nothing more.
       const abortReply =
-        reply.prompt === mode ? null : await this.dialog.enter({ line: 'A' }, [mode])
+        reply.prompt === mode ? null : await this.dialog.typeLine({ line: 'A' }, [mode])
       const text = `${abortReply ? `${reply.text}\n` : ''}${this.servers.textOf(abortReply ?? reply)}`
       const result = interpret(text, answered)
       if (result.kind !== 'done' || (answered === command.questions.length && !abortReply))
         return result
       throw new UnexpectedOutputError('the command ended early without an error')
     }
-    return this.dialog.execute(targets, work, (target) => this.servers.listUsers(target))
+    return this.dialog.runLoginOrWrite(targets, work, (target) => this.servers.listUsers(target))
   }
 
   #parseResult(text: string, command: string, target: Target): UtilityResult {

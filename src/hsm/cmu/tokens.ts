@@ -5,7 +5,7 @@ import { sameName } from '../../core/model/hsm-user.js'
 import { sha256 } from '../../core/sha256.js'
 import { firstLine } from '../../core/text/format.js'
 import type { ApproverSignature, UnsignedToken } from '../api/hsm-client.js'
-import { digestSchema, fromBase64, parseTokenFile, toBase64 } from '../driver/token-file.js'
+import { digestSchema, fromBase64, parseTokenFile, toBase64 } from '../common/token-file.js'
 import { matchLines } from '../pty/output.js'
 import { requireOneWord } from '../pty/safe-input.js'
 

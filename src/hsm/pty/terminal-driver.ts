@@ -32,7 +32,7 @@ interface ReplyLimits {
   /** The longest allowed time until the prompt, even if the program keeps printing. */
   readonly replyMs: number
   /** A callback that runs at most once, when the output has paused for `afterMs`. */
-  readonly notice?: { readonly afterMs: number; readonly call: (leftMs: number) => void }
+  readonly notice?: { readonly afterMs: number; readonly onSilence: (leftMs: number) => void }
 }
 
 /** How many lines of output an error quotes. */
@@ -173,7 +173,7 @@ export class TerminalDriver<Name extends string> {
           `The utility didn't finish within ${replyMs / 1000} s.`,
         )
       if (pendingNotice !== undefined && silentMs >= pendingNotice.afterMs) {
-        pendingNotice.call(silenceMs - silentMs)
+        pendingNotice.onSilence(silenceMs - silentMs)
         pendingNotice = undefined
       }
       const { length } = this.#output

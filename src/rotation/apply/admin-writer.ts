@@ -36,7 +36,7 @@ export class AdminWriter extends HsmWriter {
   }
 
   /** Sets the whole cluster, even if only an HSM that has joined is unverified. */
-  protected override async setTargets({ cluster }: ClusterTargets): Promise<void> {
+  protected override async setPasswordsOnTargets({ cluster }: ClusterTargets): Promise<void> {
     const session = await this.sessions.get('admin', cluster.targets)
     const first = await this.guard.logInAdmin(session, cluster)
     const second = await this.#setOtherAdmin(session, cluster, first)

@@ -42,18 +42,19 @@ const MIN_CREDENTIALS_MS = 15 * 60_000
  * @throws {LockstepError} `AWS_SIGN_IN_FAILED`. But if applications are waiting for this stage, a
  * failed sign-in is ignored, since the credentials that are left may be enough to start them.
  */
-export async function renewCredentials(
+export async function renewAwsCredentials(
   { family, kind }: Pick<StageRun, 'family' | 'kind'>,
   goals: readonly RegionGoal[],
 ): Promise<void> {
   const isUrgent = rulesOf(kind).isEmergency || goals.some(isStopped)
   const stopsWorking = goals.some(
-    (goal) => goal.stops && goal.clusters.length > 0 && !goal.wasRefusing && !isStopped(goal),
+    (goal) =>
+      goal.stopsApplications && goal.clusters.length > 0 && !goal.wasRefusing && !isStopped(goal),
   )
   if (!stopsWorking && family.settings.hooks['after-change'] === undefined) return
   for (const { region } of goals) {
     const scope = family.scopeOf(region.name)
-    const remainingMs = await catchExpected(family.aws.renewCredentials(scope))
+    const remainingMs = await catchExpected(family.aws.renewAwsCredentials(scope))
     if (remainingMs instanceof LockstepError) {
       if (!isUrgent) throw remainingMs
     } else if (remainingMs < MIN_CREDENTIALS_MS && stopsWorking && !rulesOf(kind).isEmergency) {
@@ -99,7 +100,9 @@ export async function stopApplications(
 
 /**
  * Runs the second half of a stage, once the HSMs have the passwords: writes the secrets, starts the
- * applications, and logs in again. It doesn't throw, but adds each Region's error to `failures`.
+ * applications, and logs in again. It adds each Region's error to `failures` instead of throwing
+ * it. Call it inside `family.uninterrupted`, since a signal would otherwise make it throw
+ * `INTERRUPTED`.
  * @param toPublish the Regions whose secrets may need a write
  */
 export async function startApplications(stage: StageRun, toPublish = stage.goals): Promise<void> {
@@ -107,8 +110,8 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
   await inEachRegion(stage, toPublish, { phase: 'publish' }, (goal) => publish(stage, goal))
   const stopped = goals.filter(isStopped)
   for (const goal of stopped) await inEachRegion(stage, [goal], null, () => restart(stage, goal))
-  // A hook that keeps failing must not hold up the other Regions, so they have all had a call by
-  // now.
+  // Repeat failed hooks only after every Region has had its first try, so that a hook that keeps
+  // failing doesn't hold up the other Regions.
   for (const goal of stopped) await repeatFailedHook(stage, goal)
   retries.disable(regionNames(goals))
 
@@ -122,7 +125,7 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
     (goal) => affectsApplications(kind) && (stopped.includes(goal) || isBeingChanged(goal)),
   )
   await inEachRegion(stage, toTry, { phase: 'login-again' }, (goal) => logInAgain(stage, goal))
-  await inEachRegion(stage, testable, null, (goal) => confirmKeys(stage, goal))
+  await inEachRegion(stage, testable, null, (goal) => reshareKeysAndRecord(stage, goal))
 }
 
 /**
@@ -130,9 +133,9 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
  * Region's last probe.
  * @throws {LockstepError} as `shareKeysAgain` does
  */
-export async function confirmKeys(stage: StageRun, goal: RegionGoal): Promise<void> {
+export async function reshareKeysAndRecord(stage: StageRun, goal: RegionGoal): Promise<void> {
   const error = await catchExpected(shareKeysAgain(stage, goal))
-  stage.progress.lastProbe.set(goal.region.name, error ?? null)
+  stage.progress.lastLoginError.set(goal.region.name, error ?? null)
   if (error) throw error
 }
 
@@ -163,7 +166,7 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
   if (!progress.needNoRestart.has(region)) {
     await prepareRejoinStart(stage, goal)
     // Applications can lock their user as they start, so only a later login shows that they work.
-    progress.lastProbe.delete(region)
+    progress.lastLoginError.delete(region)
     const { wasInterrupted } = family.io
     let error = await catchExpected(runHook(stage, 'after-change', goal))
     // Ctrl-C reaches the hook too, and has probably ended it.
@@ -187,11 +190,11 @@ async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promi
       (appIdentity) => credentialFor(appIdentity, goal.credentials)?.user ?? appIdentity[0],
     ),
     // Without a stored password, `password get` must fail in the hook, and not give a wrong one.
-    generation: goal.isUnstored ? 'none' : goal.generation.id,
-    isJob: request.attempt !== undefined,
+    generation: goal.isRestartOnlyUndo ? 'none' : goal.generation.id,
+    isJob: request.scheduledAttempt !== undefined,
   }
-  // Stop nothing for a stage that can't go on. But start a Region whatever has become of the
-  // others.
+  // `before-change` needs every lease of the stage, since it must not stop applications for a stage
+  // that can't go on. `after-change` needs only this Region's lease.
   await leases.confirm(name === 'before-change' ? regionNames(stage.goals) : [region])
   stage.progress.needNoRestart.delete(region)
   try {

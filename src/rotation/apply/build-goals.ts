@@ -90,8 +90,8 @@ export async function buildGoals(
   const { kind } = plan
   // The plan has asked this too, but a secret may have changed while a person was reading it.
   kind.requireReady(plan, givenPasswords)
-  const confirmed = await kind.confirmCurrent(plan, givenPasswords)
-  let desiredPasswords = { ...kind.choose(plan, givenPasswords, confirmed), confirmed }
+  const confirmed = await kind.verifyCurrentPasswords(plan, givenPasswords)
+  let desiredPasswords = { ...kind.choosePasswords(plan, givenPasswords, confirmed), confirmed }
   const probedRegions = await settleAll(
     plan.regions.map(async (regionPlan) => ({
       regionPlan,
@@ -105,7 +105,7 @@ export async function buildGoals(
   const acceptedAtStart: RegionName[] = []
   for (const { regionPlan, logins } of probedRegions) {
     const generation = desiredPasswords.byRegion.get(regionPlan.region.name)
-    const wasExamined = regionPlan.expected.length > 0
+    const wasExamined = regionPlan.plannedCredentials.length > 0
     if (generation && wasExamined && !kind.needsNoChange(plan, regionPlan, desiredPasswords)) {
       desiredPasswords = {
         ...desiredPasswords,
@@ -128,11 +128,11 @@ async function tryPublished(
   desiredPasswords: ConfirmedPasswords,
 ): Promise<PublishedLogins> {
   const { settings } = plan.family
-  const { region, expected } = regionPlan
+  const { region, plannedCredentials } = regionPlan
   if (!affectsApplications(plan.kind)) return { credentials: [], isAccepted: false, results: [] }
   const published = publishedCredentials(settings, region)
   // Where nothing will be set, a login is only of use after a refusal, with `--retry`.
-  if (expected.length === 0 && !isRefusing(conditionInChange(plan, regionPlan)))
+  if (plannedCredentials.length === 0 && !isRefusing(conditionInChange(plan, regionPlan)))
     return { credentials: published, isAccepted: false, results: [] }
   if (region.secrets.some(({ credential }) => credential !== null))
     return tryLogins(plan, regionPlan, desiredPasswords.history, published)
@@ -231,7 +231,7 @@ function buildGoal(
     stateBefore,
     wasRefusing: logins.results.some(({ accepted }) => accepted.length === 0),
     inactiveUsersToSet: inactiveUsersToSet(plan, kind, regionPlan, credentials),
-    stops: downtime !== 'none',
+    stopsApplications: downtime !== 'none',
     accepted: [...acceptedByWholeClusters(logins), ...desiredPasswords.confirmed],
     needsOnlyLogin: (target, credential) =>
       trustedLogins.some(

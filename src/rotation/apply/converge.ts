@@ -21,8 +21,8 @@ import { expectedStages, type Plan } from '../plan/plan.js'
 import { bakeTimeOf, regionNames, requirePausable, stagesOf } from '../plan/stages.js'
 import { AdminWriter } from './admin-writer.js'
 import {
-  confirmKeys,
-  renewCredentials,
+  renewAwsCredentials,
+  reshareKeysAndRecord,
   startApplications,
   stopApplications,
 } from './applications.js'
@@ -66,7 +66,7 @@ export interface ConvergeResult
     ChangeResult,
     'error' | 'findings' | 'stopped' | 'restarted' | 'converged' | 'undone'
   > {
-  readonly seen: ObservationsByRegion
+  readonly observations: ObservationsByRegion
   /** The Regions whose leases couldn't be released, with their errors. */
   readonly releaseErrors: ReadonlyMap<RegionName, LockstepError>
 }
@@ -93,7 +93,7 @@ export async function converge(
     return {
       error: pauseError ?? releaseError,
       findings: mergeFindings([run.progress]),
-      seen: observationsOfRun(run),
+      observations: observationsOfRun(run),
       stopped: regionNames(run.regions.filter(isStopped)).filter(
         (name) => !run.progress.needNoRestart.has(name),
       ),
@@ -125,30 +125,33 @@ async function prepare(
 
   openAdminSessions(plan)
   // No other run may write from here on, not even by a command that is still on its way.
-  await leases.take(regions, request.attempt)
+  await leases.take(regions, request.scheduledAttempt)
   await awaitInFlightWrites(
     plan,
-    plan.regions.map(({ region, expected }) => ({ region, credentials: expected })),
+    plan.regions.map(({ region, plannedCredentials }) => ({
+      region,
+      credentials: plannedCredentials,
+    })),
   )
   // The run that had the leases before may have written a secret since the plan was made.
   await settleAll(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
 
   // `buildGoals` tries the password that each Region's applications have, so that applications that
   // work needn't stop.
-  const retry = request.retry || (rulesOf(kind).retriesStoredOnce && 'stored-once')
+  const retry = request.retry || (rulesOf(kind).retriesRefusedPasswordOnce && 'stored-once')
   const guard = new LoginGuard(family, sessions, retry, typedCredentials(givenPasswords.current))
   const runGoals = await buildGoals({ ...plan, guard }, givenPasswords)
   const stages = stagesOf(plan, kind, runGoals.goals)
   requirePausable(settings, request, stages)
-  // The plan has let a Region pass that it expected to leave alone, but a login may have failed
-  // there.
+  // The plan skipped this check for the Regions that it didn't expect to change. A failed login may
+  // have added one of those, so check them all now.
   for (const { region } of runGoals.goals)
     requireChangeable(settings.members, region.clusters, request.skip)
 
   const Writer = rulesOf(kind).subject === 'admins' ? AdminWriter : HsmWriter
   const writer = new Writer(family, stages.flat(), sessions, guard, leases, retries)
   await writer.logInAdmins(clustersOf(stages.flat()))
-  await renewCredentials(plan, stages[0] ?? [])
+  await renewAwsCredentials(plan, stages[0] ?? [])
   await leases.confirmForStage()
   requireNoOtherFamilyBlocker(request, stages[0] ?? [])
   const progress = initialProgress(plan, runGoals.acceptedAtStart)
@@ -157,8 +160,8 @@ async function prepare(
 
 /**
  * Starts the admins' utilities without waiting, since that takes about as long as getting the
- * leases. A failure shows when the session is used. With `syncUser`, it's too early to know a
- * session's HSMs.
+ * leases. A failure shows when the session is used. With CMU it does nothing, because a session
+ * must include the source of `syncUser`, which isn't chosen yet.
  */
 function openAdminSessions(plan: Plan): void {
   const { sessions } = plan
@@ -251,7 +254,7 @@ async function prepareLaterStage(stage: StageRun): Promise<void> {
 
   await settleAll<unknown>([checkRegions(), sessions.closeBroken(clustersOf(goals), family.clock)])
   await writer.logInAdmins(clustersOf(goals)).catch(failStage)
-  await renewCredentials(stage, goals)
+  await renewAwsCredentials(stage, goals)
   // The admin's login may have waited a long time for a signature, so check the leases again.
   await leases.confirmForStage()
 }
@@ -261,11 +264,13 @@ async function prepareLaterStage(stage: StageRun): Promise<void> {
  * passwords on the HSMs. The state is written first, so that a kill can't lose a password.
  */
 async function stopAndSet(stage: StageRun): Promise<void> {
-  // Don't wait for AWS only to stop applications: another Region may have failed by then.
+  // Retry failed AWS calls only if applications are stopped already. Otherwise fail now, since
+  // another Region could go down while we wait, and we would then stop this one too.
   enableRetriesIfStopped(stage)
   await recordBegin(stage).finally(() => enableRetriesIfStopped(stage))
-  await stopAndTestSessions(stage, stage.goals)
-  // This comes first, since a cluster that is verified no longer counts as started from a backup.
+  await stopApplicationsAndCheckSessions(stage, stage.goals)
+  // Set the inactive user first. Once the applications' password is verified, we can no longer tell
+  // that the cluster came from a backup.
   await setInactiveUsers(stage)
   const failure = await catchExpected(setPasswords(stage))
   if (failure) await stopAndRetry(stage, failure)
@@ -280,12 +285,15 @@ function enableRetriesIfStopped({ goals, retries }: StageRun): void {
  * Runs `before-change`, which may take minutes, and then replaces the sessions if one has broken
  * meanwhile. If an HSM is gone, the stage then fails before its first write, and is easy to undo.
  */
-async function stopAndTestSessions(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
+async function stopApplicationsAndCheckSessions(
+  stage: StageRun,
+  goals: readonly RegionGoal[],
+): Promise<void> {
   const { family, sessions } = stage
   if (!(await stopApplications(stage, goals))) return
-  // Each test adds to the downtime. A user's session that has broken alone only makes
-  // `setPasswords` try again, which is cheap. But if that needs signatures, they may not come, so
-  // it's better to find out before the first write.
+  // Test only the admin's sessions, to keep the downtime short. If a user's session has broken,
+  // `setPasswords` simply reconnects. But if reconnecting needs signatures, which may never come,
+  // test all sessions before the first write.
   const { approvers, adminMfa } = family.settings.signers
   const role = approvers.length > 0 || adminMfa.length > 0 ? undefined : 'admin'
   const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock, role)
@@ -311,7 +319,7 @@ async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<vo
   if (running.length === 0 || !isBlocked || !canStop) throw failure
 
   await recordStop(stage, running).finally(() => enableRetriesIfStopped(stage))
-  await stopAndTestSessions(stage, running)
+  await stopApplicationsAndCheckSessions(stage, running)
   await setPasswords(stage)
 }
 
@@ -329,8 +337,9 @@ async function bakeAndEnd(stage: StageRun): Promise<void> {
     // The operator must hear of a stopped Region at once, so leave the wait to the next run.
     if (failure) throw failure
     await bake(stage, bakeTimeMs)
-    // Applications that read the secret by themselves have switched users only meanwhile.
-    await settleAll(started.map((goal) => confirmKeys(stage, goal)))
+    // Applications that read the secret by themselves may have created keys as the previous user
+    // during the bake time, so share the keys again.
+    await settleAll(started.map((goal) => reshareKeysAndRecord(stage, goal)))
   }
   await recordEnd(stage, started)
   stage.progress.ended.push(...started)

@@ -1,31 +1,31 @@
 import type { Credential } from '../../core/model/password.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
-import type { ChangingKind, Generation, RegionState } from '../../family/state/document.js'
+import type { Generation, RegionState, UnfinishedChangeKind } from '../../family/state/document.js'
 import { countsAsStopped } from '../../family/state/document.js'
 import type { Target } from '../../hsm/api/target.js'
-import type { ConfirmedCredential, ListedRegion } from '../model/change-context.js'
+import type { ConfirmedCredential, RegionWithUsers } from '../model/change-context.js'
 import type { InactiveUser } from '../plan/inactive-user.js'
 
 /** A Region's goal: the passwords that the run must set there, and what it found at the start. */
-export interface RegionGoal extends ListedRegion {
+export interface RegionGoal extends RegionWithUsers {
   /** The Region's clusters, as AWS has last listed them. */
   clusters: readonly ActiveClusterWithState[]
   readonly generation: Generation
   /** The generation's passwords. */
   readonly credentials: readonly Credential[]
   /**
-   * Marks an undo that only starts applications, whose passwords the state lacks. `credentials` are
-   * then those passwords, as far as the run knows them, and `generation` is that of the failed
-   * stage.
+   * Set for an undo if the state lacks the previous passwords. Such an undo only starts the
+   * applications again. `credentials` are then those passwords, as far as the run knows them, and
+   * `generation` is that of the failed stage.
    */
-  readonly isUnstored?: true
+  readonly isRestartOnlyUndo?: true
   /**
    * The passwords to set for the inactive user of `alternate`, on clusters that have started from a
    * backup.
    */
   readonly inactiveUsersToSet: readonly InactiveUser[]
   /** What the state calls this change while it's unfinished. */
-  readonly changingKind: ChangingKind
+  readonly changingKind: UnfinishedChangeKind
   /** The passwords that the Region's applications had when the run began. */
   readonly published: readonly Credential[]
   /**
@@ -40,7 +40,7 @@ export interface RegionGoal extends ListedRegion {
    * Whether the Region is marked as stopped before its passwords are set, so that the family's
    * hooks run. See `chooseDowntime`.
    */
-  readonly stops: boolean
+  readonly stopsApplications: boolean
   /**
    * The passwords that were accepted at the start of the run. The state records only those whose
    * `clusterId` is in this Region.

@@ -47,7 +47,7 @@ export async function logInAgain(run: Run, goal: RegionGoal): Promise<void> {
     settleAll(clusters.map((cluster) => writer.verifyAgain(cluster))),
   )
   const error = result instanceof LockstepError ? result : null
-  if (error?.code !== 'INTERRUPTED') progress.lastProbe.set(goal.region.name, error)
+  if (error?.code !== 'INTERRUPTED') progress.lastLoginError.set(goal.region.name, error)
   if (error) throw error
 }
 
@@ -64,7 +64,7 @@ export async function requireStillWorking(run: Run, goals: readonly RegionGoal[]
 export function hasFreshLogin({ family, writer, progress }: Run, goal: RegionGoal): boolean {
   const at = writer.verifiedAt(goal.clusters.flatMap(({ targets }) => targets)) ?? 0
   const isFresh = family.clock.now() - at < LOGIN_IS_FRESH_MS
-  return isFresh && progress.lastProbe.get(goal.region.name) === null
+  return isFresh && progress.lastLoginError.get(goal.region.name) === null
 }
 
 /**
@@ -115,7 +115,7 @@ export function noteHsmFailure({ goals, leases, progress }: StageRun, error: unk
   if (!hasCode(error, ...INCONCLUSIVE_ERRORS) && !leases.hasInFlightWrite) return
   const namedRegions = error instanceof HsmFailure ? [error.where.region] : []
   for (const region of [...regionNames(goals), ...namedRegions])
-    progress.lastProbe.set(region, error)
+    progress.lastLoginError.set(region, error)
 }
 
 /**
@@ -124,7 +124,7 @@ export function noteHsmFailure({ goals, leases, progress }: StageRun, error: unk
  */
 export function observationsOfRun({ regions, progress }: Run): ObservationsByRegion {
   function probeOf(name: RegionName): RegionObservation['probe'] {
-    const error = progress.lastProbe.get(name)
+    const error = progress.lastLoginError.get(name)
     if (error === null) return 'accepted'
     const isOfRegion = error instanceof HsmFailure && error.where.region === name
     return isOfRegion && error.code === 'HSM_UNREACHABLE' ? 'unreachable' : undefined

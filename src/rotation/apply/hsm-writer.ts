@@ -89,7 +89,10 @@ export class HsmWriter {
     return this.#sentWrites.has(`${target.id} ${formatUser(user)}`)
   }
 
-  /** Returns the Regions from which `syncUser` would copy to these clusters, or else their own. */
+  /**
+   * Returns the Region of each cluster's `syncUser` source, or the cluster's own Region if nothing
+   * is copied.
+   */
   sourcesOf(clusters: readonly ActiveClusterWithState[]): RegionName[] {
     return clusters.map((cluster) => this.#syncSourceOf(cluster).region)
   }
@@ -128,11 +131,13 @@ export class HsmWriter {
    * Sets and verifies the targets that aren't verified yet: one target first, and then all clusters
    * in parallel.
    */
-  async setClusters(clusters: readonly ActiveClusterWithState[]): Promise<void> {
+  async setPasswordsOnClusters(clusters: readonly ActiveClusterWithState[]): Promise<void> {
     const [first] = this.unverifiedTargets(clusters)
     if (first === undefined) return
-    await this.setTargets({ ...first, targets: this.firstTargets(first) })
-    await settleAll(this.unverifiedTargets(clusters).map((rest) => this.setTargets(rest)))
+    await this.setPasswordsOnTargets({ ...first, targets: this.firstTargets(first) })
+    await settleAll(
+      this.unverifiedTargets(clusters).map((rest) => this.setPasswordsOnTargets(rest)),
+    )
   }
 
   /**
@@ -170,7 +175,7 @@ export class HsmWriter {
         const failure = await this.guard.verifyLogin(cluster, target, credential)
         if (failure === null) continue
         this.#forgetVerified(cluster)
-        throw loginRefusedError(target, credential, failure).withRemedy(
+        throw loginRefusedError(target, credential, failure).appendRemedy(
           "They may read a cached copy of the secret, as with External Secrets or AWS's caching clients. Let after-change refresh that copy before it starts them.",
         )
       }
@@ -207,7 +212,7 @@ export class HsmWriter {
    * that works: a login alone, `syncUser`, or setting it. plan/predict-writes.ts predicts this for
    * the plan.
    */
-  protected async setTargets({ cluster, targets }: ClusterTargets): Promise<void> {
+  protected async setPasswordsOnTargets({ cluster, targets }: ClusterTargets): Promise<void> {
     for (const target of targets) {
       for (const credential of this.goalOf(cluster).credentials) {
         const subject = { cluster, target, credential }
@@ -314,7 +319,7 @@ export class HsmWriter {
    */
   #warnIfNotStopped({ cluster, target, credential }: Write): void {
     const { settings, io } = this.family
-    if (!this.goalOf(cluster).stops || !settings.hooks['before-change']) return
+    if (!this.goalOf(cluster).stopsApplications || !settings.hooks['before-change']) return
     const message = `${credential.user.name} is still logged in on ${formatTarget(target)} after before-change. That would block a new password.`
     io.report({ type: 'warning', message })
   }
@@ -397,7 +402,11 @@ export class HsmWriter {
     }
   }
 
-  /** Logs in, and returns null for success, or else the failure. */
+  /**
+   * Logs in, and returns null for success, or else the failure.
+   * @param type the event to report. `accepted` means that the write has failed, but that the target
+   *   had the password already.
+   */
   async #verify(
     { cluster, target, credential }: Omit<Write, 'session'>,
     type: 'verified' | 'accepted',

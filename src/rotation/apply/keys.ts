@@ -105,7 +105,7 @@ export async function shareKeysAgain(stage: StageRun, goal: RegionGoal): Promise
     if (error) {
       const check = {
         instruction: 'See which keys are missing:',
-        command: family.command('check', { skip: request.skip.names }),
+        command: family.command('check', { skip: request.skip.flagValues }),
       }
       const message = error.text.withDetails(
         `So ${next.user.name} may lack some of the other user's keys there.`,

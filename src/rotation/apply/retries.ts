@@ -12,10 +12,7 @@ import type { FamilyContext } from '../../family/context/family.js'
 /** How long after the start of the first try a retry may still begin. */
 export const RETRY_LIMIT_MS = 5 * 60_000
 
-/**
- * A shorter limit, for a fault that an undo avoids, or that seldom passes once it has lasted this
- * long.
- */
+/** The limit for when an undo is possible, or when more waiting is unlikely to help. */
 export const SHORT_RETRY_LIMIT_MS = 60_000
 
 const FIRST_PAUSE_MS = 1000

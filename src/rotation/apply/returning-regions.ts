@@ -21,7 +21,7 @@ export async function prepareRejoinStart(stage: StageRun, goal: RegionGoal): Pro
   if (!rejoin?.returning.includes(name)) return
   await rejoin
     .beforeStart(toRejoinContext(stage, goal), name)
-    .catch((error) => noteAndRethrow(stage, error))
+    .catch((error) => discardLoginResultsAndRethrow(stage, error))
 }
 
 /**
@@ -30,16 +30,16 @@ export async function prepareRejoinStart(stage: StageRun, goal: RegionGoal): Pro
 export async function finishRejoin(run: Run): Promise<void> {
   const findings = await run.kind.rejoin
     ?.finish(toRejoinContext(run))
-    .catch((error) => noteAndRethrow(run, error))
+    .catch((error) => discardLoginResultsAndRethrow(run, error))
   run.progress.findings.push(...(findings ?? []))
 }
 
 /** Discards the probes on which a handler's error casts doubt, and throws that error. */
-function noteAndRethrow({ progress }: Run, error: unknown): never {
-  // The clusters are listed at once, so others may have failed as well as the one that the error
-  // names.
-  if (!hasCode(error, 'KEYS_MISSING')) progress.lastProbe.clear()
-  if (error instanceof HsmFailure) progress.lastProbe.set(error.where.region, error)
+function discardLoginResultsAndRethrow({ progress }: Run, error: unknown): never {
+  // The clusters are listed in parallel, and only one error is thrown. Others may have failed too,
+  // so discard every Region's login result.
+  if (!hasCode(error, 'KEYS_MISSING')) progress.lastLoginError.clear()
+  if (error instanceof HsmFailure) progress.lastLoginError.set(error.where.region, error)
   throw error
 }
 
@@ -51,7 +51,7 @@ function noteAndRethrow({ progress }: Run, error: unknown): never {
 function toRejoinContext(run: Run, startingGoal?: RegionGoal): RejoinContext {
   const regions = run.regions.map((listedRegion): RegionSnapshot => {
     const { region } = listedRegion
-    const isAccepted = run.progress.lastProbe.get(region.name) === null
+    const isAccepted = run.progress.lastLoginError.get(region.name) === null
     const begun = run.progress.begun.get(region.name)
     if (begun === undefined) {
       const credentials = isStopped(listedRegion)

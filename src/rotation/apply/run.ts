@@ -5,7 +5,7 @@ import type { LoginGuard } from '../../family/logins/login-guard.js'
 import { isStopped } from '../../family/regions/condition.js'
 import type { Finding } from '../../family/results/findings.js'
 import { includesCredentials } from '../../family/secrets/credentials.js'
-import type { ListedRegion } from '../model/change-context.js'
+import type { RegionWithUsers } from '../model/change-context.js'
 import type { Plan } from '../plan/plan.js'
 import { regionNames } from '../plan/stages.js'
 import type { RunGoals } from './build-goals.js'
@@ -22,7 +22,7 @@ export interface Run
   extends Pick<Plan, 'family' | 'kind' | 'request' | 'sessions' | 'caller'>,
     Pick<RunGoals, 'history' | 'firstAdopted'> {
   /** All Regions of the plan, also those that the change leaves alone. */
-  readonly regions: readonly ListedRegion[]
+  readonly regions: readonly RegionWithUsers[]
   readonly leases: Leases
   readonly retries: Retries
   readonly guard: LoginGuard
@@ -40,8 +40,8 @@ interface RunProgress {
   readonly ended: RegionGoal[]
   /**
    * The Regions that don't need `after-change`: neither `before-change` nor a new secret has
-   * reached them, or it has run since. Their states may still say `stopped`, which is written in
-   * advance.
+   * reached them, or `after-change` has already run. Their states may still say `stopped`, which is
+   * written in advance.
    */
   readonly needNoRestart: Set<RegionName>
   /** The Regions in which `after-change` has succeeded. */
@@ -49,10 +49,10 @@ interface RunProgress {
   /** The Regions whose applications an undo has started again. */
   readonly undone: RegionName[]
   /**
-   * How the last probe of each Region's HSMs ended: with an error, or with null if they all
-   * accepted the applications' password.
+   * The error of the last attempt to log in on each Region's HSMs, or null if they all accepted the
+   * applications' password. A Region is missing if nothing is known about it.
    */
-  readonly lastProbe: Map<RegionName, LockstepError | null>
+  readonly lastLoginError: Map<RegionName, LockstepError | null>
   /**
    * The clusters on which both alternating users see keys, so that no further listing is needed.
    */
@@ -88,7 +88,7 @@ export function initialProgress(
     needNoRestart: new Set(regionNames(running)),
     restarted: [],
     undone: [],
-    lastProbe: new Map(acceptingRegions.map((region) => [region, null])),
+    lastLoginError: new Map(acceptingRegions.map((region) => [region, null])),
     clustersWithSharedKeys: new Set(),
     findings: [],
   }
@@ -124,7 +124,7 @@ export async function inPhase<T>(
 }
 
 /**
- * Does a phase in these Regions at once, except in those that have dropped out of the stage. An
+ * Does a phase in these Regions in parallel, except in those that have dropped out of the stage. An
  * error makes only its own Region drop out, so that it can't keep another Region stopped.
  * @param scope how to report the phase, or null not to report it
  */

@@ -55,7 +55,7 @@ async function setUntilVerified(
   // repeat until AWS lists no HSM that is unverified.
   let latestClusters = clusters
   do {
-    await stage.writer.setClusters(latestClusters)
+    await stage.writer.setPasswordsOnClusters(latestClusters)
     latestClusters = await relist(stage)
   } while (stage.writer.unverifiedTargets(latestClusters).length > 0)
 }
@@ -72,7 +72,7 @@ export async function reconnect(
   const { goals, leases, sessions, writer, progress } = stage
   // These Regions count as working again only once they have accepted a login.
   for (const region of [...regionNames(goals), ...writer.sourcesOf(clustersOf(goals))])
-    progress.lastProbe.delete(region)
+    progress.lastLoginError.delete(region)
   await leases.recordInFlightWrites(regionNames(goals))
   await sessions.close()
   const clusters = await relist(stage)
@@ -91,8 +91,8 @@ export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWit
   await settleAll(
     goals.map(async (goal) => {
       const { region } = goal
-      // An undo doesn't need this list, so it's soon the faster way to start applications that
-      // worked.
+      // If the stage can be undone, give up sooner. An undo starts the applications again without
+      // this AWS call.
       const limitMs = goals.every((stageGoal) => canUndo(stage, stageGoal))
         ? SHORT_RETRY_LIMIT_MS
         : RETRY_LIMIT_MS

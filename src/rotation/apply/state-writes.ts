@@ -9,7 +9,11 @@ import { hsmIdsOf } from '../../core/model/cluster.js'
 import { UntrustedText } from '../../core/text/printable.js'
 import { historyOf } from '../../family/regions/region.js'
 import { isUpToDate } from '../../family/regions/status.js'
-import { type Changing, type RegionState, setUserRecord } from '../../family/state/document.js'
+import {
+  type RegionState,
+  setUserRecord,
+  type UnfinishedChange,
+} from '../../family/state/document.js'
 import {
   desiredGeneration,
   generationWith,
@@ -92,7 +96,7 @@ export function recordPublish(stage: StageRun, goal: RegionGoal): Promise<void> 
 export function recordRestart(stage: StageRun, goal: RegionGoal): Promise<void> {
   return updateEach(stage, [goal], (draft) => {
     markVerified(draft, stage, goal)
-    if (!goal.isUnstored) draft.lastPublished = goal.generation.id
+    if (!goal.isRestartOnlyUndo) draft.lastPublished = goal.generation.id
     draft.changing = changingTo(goal, { stopped: false })
   })
 }
@@ -104,7 +108,7 @@ export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promis
   return updateEach(stage, goals, (draft, goal) => {
     markEnded(draft, stage, endedAt)
     markVerified(draft, stage, goal)
-    if (!goal.isUnstored) draft.lastPublished = goal.generation.id
+    if (!goal.isRestartOnlyUndo) draft.lastPublished = goal.generation.id
     draft.changing = null
     // After an undo or a failover, the Region may still wait for the rotation. Keep its history and
     // its count of attempts until then.
@@ -165,7 +169,7 @@ function endOfDecision(
 
 /** Tells whether a stage has verified the desired generation on all HSMs of a Region. */
 function hasVerifiedDesired({ writer, history }: StageRun, goal: RegionGoal): boolean {
-  if (goal.isUnstored || goal.generation.id !== desiredGeneration(history)?.id) return false
+  if (goal.isRestartOnlyUndo || goal.generation.id !== desiredGeneration(history)?.id) return false
   return goal.clusters.every(
     ({ coversAllHsms, targets }) => coversAllHsms && writer.verifiedAt(targets) !== null,
   )
@@ -178,7 +182,10 @@ function markEnded(draft: RegionState, { history }: Run, endedAt: string | undef
 }
 
 /** Returns the state's `changing` for a Region that is on its way to a goal. */
-function changingTo(goal: RegionGoal, { stopped }: Pick<Changing, 'stopped'>): Changing {
+function changingTo(
+  goal: RegionGoal,
+  { stopped }: Pick<UnfinishedChange, 'stopped'>,
+): UnfinishedChange {
   return { kind: goal.changingKind, generation: goal.generation.id, stopped }
 }
 
@@ -211,7 +218,7 @@ function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
   storeDecision(draft, run, goal)
   if (goal.published.every((credential) => hasCredential(firstAdopted, credential)))
     draft.lastPublished ??= firstAdopted?.id ?? null
-  draft.changing = changingTo(goal, { stopped: goal.stops })
+  draft.changing = changingTo(goal, { stopped: goal.stopsApplications })
   // Record which passwords the clusters have just accepted. With `alternate`, a rollback can then
   // return to a user whose applications are still logged in, and so block a write.
   for (const { clusterId } of goal.region.clusters) {
@@ -229,7 +236,7 @@ function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
  * Records in a state which clusters have accepted the goal's passwords, and clears their refusals.
  */
 function markVerified(draft: RegionState, { writer, history }: StageRun, goal: RegionGoal): void {
-  if (goal.isUnstored) return
+  if (goal.isRestartOnlyUndo) return
   const generation = goal.generation.id
   // Forget all refusals only if the desired generation was set. After an undo, the new password's
   // refusals must stay, or each further run could add a failed login.

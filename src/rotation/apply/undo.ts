@@ -121,7 +121,14 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
   }
   const needsOnlyLogin = (target: Target, credential: Credential) =>
     !mayHaveChanged(target, credential)
-  return { ...goal, generation, credentials, stops: true, needsOnlyLogin, inactiveUsersToSet: [] }
+  return {
+    ...goal,
+    generation,
+    credentials,
+    stopsApplications: true,
+    needsOnlyLogin,
+    inactiveUsersToSet: [],
+  }
 }
 
 /**
@@ -131,7 +138,12 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
  */
 function restartGoalOf(stage: StageRun, goal: RegionGoal): RegionGoal | null {
   if (goal.wasRefusing || mayHaveSentWrite(stage, goal)) return null
-  return { ...goal, isUnstored: true, credentials: goal.published, needsOnlyLogin: () => true }
+  return {
+    ...goal,
+    isRestartOnlyUndo: true,
+    credentials: goal.published,
+    needsOnlyLogin: () => true,
+  }
 }
 
 /**
@@ -175,7 +187,7 @@ async function undo(failedStage: StageRun, goal: RegionGoal): Promise<void> {
     !needsWrite &&
     !wasStopped(goal) &&
     goal.region.secrets.every((secret) => secret.hasOneOf(goal.credentials))
-  await startApplications(stage, isIntact || goal.isUnstored ? [] : [goal])
+  await startApplications(stage, isIntact || goal.isRestartOnlyUndo ? [] : [goal])
   if (progress.needNoRestart.has(goal.region.name)) progress.undone.push(goal.region.name)
   const [error] = stage.failures.values()
   if (error) throw error

@@ -13,7 +13,7 @@ import {
   newGeneration,
   withGeneration,
 } from '../../family/state/history.js'
-import type { ListedRegion } from '../model/change-context.js'
+import type { RegionWithUsers } from '../model/change-context.js'
 import {
   type ChangeContext,
   type ConfirmedCredential,
@@ -31,8 +31,8 @@ import { BASE_KIND } from './base.js'
 export const ADMINS_KIND: ChangeKind = {
   ...BASE_KIND,
   name: 'admins',
-  confirmCurrent,
-  choose,
+  verifyCurrentPasswords,
+  choosePasswords,
   notes: (context) =>
     unfinishedGeneration(context)
       ? [{ type: 'finishes-admin-rotation' }]
@@ -45,7 +45,7 @@ export const ADMINS_KIND: ChangeKind = {
  * Returns an admin's credential for each cluster, and those in the admin's secrets. It logs in on
  * each cluster that has HSMs, so that a mistyped password isn't stored.
  */
-async function confirmCurrent(context: LeasedContext): Promise<ConfirmedCredential[]> {
+async function verifyCurrentPasswords(context: LeasedContext): Promise<ConfirmedCredential[]> {
   const { members } = context.family.settings
   const confirmed: ConfirmedCredential[] = []
   for (const listedRegion of context.regions) {
@@ -67,7 +67,7 @@ async function confirmCurrent(context: LeasedContext): Promise<ConfirmedCredenti
  */
 async function findCredential(
   { family, sessions, guard }: LeasedContext,
-  { region, clusters }: ListedRegion,
+  { region, clusters }: RegionWithUsers,
   member: ClusterSettings,
 ): Promise<Credential> {
   const cluster = clusters.find(({ clusterId }) => clusterId === member.clusterId)
@@ -83,7 +83,7 @@ async function findCredential(
  * Chooses new passwords for both admins, or those of an unfinished run. It also adds the confirmed
  * passwords that the history lacks.
  */
-function choose(
+function choosePasswords(
   context: ChangeContext,
   _: GivenPasswords,
   confirmed: readonly Credential[],

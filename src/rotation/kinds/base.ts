@@ -3,15 +3,15 @@ import type { ChangeKind } from '../model/change-kind.js'
 import { failoverStepIfLost } from '../model/remedies.js'
 
 /** The default behavior of a kind of change. Each kind spreads this, and overrides what differs. */
-export const BASE_KIND: Omit<ChangeKind, 'name' | 'choose'> = {
+export const BASE_KIND: Omit<ChangeKind, 'name' | 'choosePasswords'> = {
   restartsAll: false,
-  sources: () => ({ current: [], next: [] }),
+  passwordSources: () => ({ current: [], next: [] }),
   requireReady() {},
-  confirmCurrent: async () => [],
+  verifyCurrentPasswords: async () => [],
   needsNoChange: () => false,
   notes: () => [],
   remedyForUnusableRegion: failoverStepIfLost,
   chooseAdvice,
-  toRepeat: null,
+  rerunAfterPause: null,
   rejoin: null,
 }

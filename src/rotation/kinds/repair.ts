@@ -65,10 +65,13 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
   return {
     ...BASE_KIND,
     name: 'repair',
-    sources: (context) => ({ current: currentSources(context, currentPasswords), next: [] }),
+    passwordSources: (context) => ({
+      current: currentSources(context, currentPasswords),
+      next: [],
+    }),
     requireReady,
-    confirmCurrent,
-    choose,
+    verifyCurrentPasswords,
+    choosePasswords,
   }
 }
 
@@ -86,7 +89,7 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
       repair.requireReady(context, givenPasswords)
     },
     // `rotate resume` wouldn't run the hooks in the remaining Regions.
-    toRepeat: { kind: 'rehearsal' },
+    rerunAfterPause: { kind: 'rehearsal' },
   }
 }
 
@@ -132,7 +135,7 @@ function requireAfterChange({ family: { settings } }: ChangeContext): void {
  * repair adopts a password only if two of these three agree on it: a person, a secret and an HSM.
  * That way neither a typo nor a write to the secret can choose the HSMs' password.
  */
-async function confirmCurrent(
+async function verifyCurrentPasswords(
   context: LeasedContext,
   givenPasswords: GivenPasswords,
 ): Promise<Credential[]> {
@@ -161,7 +164,7 @@ async function confirmCurrent(
   return unknownCredentials
 }
 
-function choose(context: ChangeContext, givenPasswords: GivenPasswords): DesiredPasswords {
+function choosePasswords(context: ChangeContext, givenPasswords: GivenPasswords): DesiredPasswords {
   const credentials = credentialsToSet(context, givenPasswords)
   if (credentials.length === 0) return nothingToSet(context)
   const history = storedHistory(context)

@@ -1,7 +1,7 @@
 // A rollback, `rotate rollback`: sets the password from before the last rotation in every Region.
 
 import { LockstepError } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
+import type { Step } from '../../core/steps/step.js'
 import { adviseTypingCurrent } from '../../family/next-step/change-advice.js'
 import { toStep } from '../../family/next-step/to-step.js'
 import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
@@ -24,7 +24,7 @@ import {
 import type { ChangeKind } from '../model/change-kind.js'
 import { allPublishedCredentials, requireNoDrift } from '../model/current-passwords.js'
 import type { PlanNote } from '../model/plan-note.js'
-import { stepForRefusedPassword, stepInputsOfChange } from '../model/remedies.js'
+import { adviceInputsOfChange, stepForRefusedPassword } from '../model/remedies.js'
 import { BASE_KIND } from './base.js'
 
 /** Returns the kind of change for `rotate rollback`, which sets the previous password again. */
@@ -33,7 +33,7 @@ export function rollbackKind(): ChangeKind {
     ...BASE_KIND,
     name: 'rollback',
     requireReady,
-    choose,
+    choosePasswords,
     notes: notesOnRollback,
   }
 }
@@ -62,7 +62,7 @@ function remedyWithoutTarget(context: ChangeContext): Step | null {
   )
   if (published) {
     const advice = adviseTypingCurrent(
-      stepInputsOfChange(context),
+      adviceInputsOfChange(context),
       published.user,
       'if-secret-has-previous',
     )
@@ -72,7 +72,7 @@ function remedyWithoutTarget(context: ChangeContext): Step | null {
   return alternate ? null : stepForRefusedPassword(context, users[0], 'if-previous-known')
 }
 
-function choose(context: ChangeContext): DesiredPasswords {
+function choosePasswords(context: ChangeContext): DesiredPasswords {
   const history = storedHistory(context)
   const target = rollbackTarget(history)
   if (target === undefined) return nothingToSet(context)

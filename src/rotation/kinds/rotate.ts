@@ -50,10 +50,10 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
   return {
     ...BASE_KIND,
     name: 'rotate',
-    sources: (context) => sourcesOf(context, options),
+    passwordSources: (context) => sourcesOf(context, options),
     requireReady: requireOnePublishedUser,
-    confirmCurrent,
-    choose,
+    verifyCurrentPasswords,
+    choosePasswords,
     notes: notesOnRollback,
   }
 }
@@ -69,7 +69,7 @@ function sourcesOf(
   const { settings } = context.family
   const current = currentSources(context, currentPasswords)
   const inUse = credentialsInUse(context, [])
-  if (context.request.asksForCurrent) {
+  if (context.request.promptsForCurrentPassword) {
     for (const [user] of identitiesWithoutPassword(settings, [...current, ...inUse]))
       current.push({ user, source: PROMPT_SOURCE, mayBeEmpty: true })
   }
@@ -118,7 +118,7 @@ function requireOnePublishedUser(context: ChangeContext): void {
  * @throws {LockstepError} `LOGIN_REFUSED` for a password that a person gave, or `PASSWORD_UNKNOWN`
  * if a job's first rotation would have no rollback
  */
-async function confirmCurrent(
+async function verifyCurrentPasswords(
   context: LeasedContext,
   givenPasswords: GivenPasswords,
 ): Promise<Credential[]> {
@@ -129,7 +129,7 @@ async function confirmCurrent(
   const canAdopt = unknownCredentials.length > 0 && hasAllCredentials(family.settings, current)
   if (canAdopt && (await tryOnSourceCluster(context, givenPasswords, unknownCredentials)))
     return current
-  if (request.attempt && history.decisions.length === 0) {
+  if (request.scheduledAttempt && history.decisions.length === 0) {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       "the current password is refused, so a job's first rotation couldn't be rolled back",
@@ -169,7 +169,7 @@ async function tryOnSourceCluster(
 }
 
 /** Adopts the confirmed passwords, if any, and chooses a new generation for every Region. */
-function choose(
+function choosePasswords(
   context: ChangeContext,
   givenPasswords: GivenPasswords,
   confirmed: readonly Credential[],

@@ -24,7 +24,7 @@ import type { SessionPool } from '../../hsm/api/session-pool.js'
 import type { ChangeRequest } from './change.js'
 
 /** A Region with its clusters that have HSMs, and the lists of users that were read from them. */
-export interface ListedRegion {
+export interface RegionWithUsers {
   readonly region: Region
   readonly clusters: readonly ActiveClusterWithState[]
   readonly listings: readonly UserListing[]
@@ -37,7 +37,7 @@ export interface ChangeContext {
   readonly family: FamilyContext
   readonly request: ChangeRequest & { readonly skip: Skip }
   /** The Regions that take part. Their `listings` are empty until the plan has examined them. */
-  readonly regions: readonly ListedRegion[]
+  readonly regions: readonly RegionWithUsers[]
   /** Each Region's `inFlight` as the plan expects it to be once the lease is taken. */
   readonly inFlight: ReadonlyMap<RegionName, RegionState['inFlight']>
   /** The ARN with which the command has signed in. Empty until the plan has asked AWS. */
@@ -65,7 +65,7 @@ export interface GivenPasswords {
   readonly next: readonly Credential[]
 }
 
-/** A current password that a kind's `confirmCurrent` has allowed the run to store. */
+/** A current password that a kind's `verifyCurrentPasswords` has allowed the run to store. */
 export interface ConfirmedCredential extends Credential {
   /** Set if the state should record that this whole cluster has the password. */
   readonly clusterId?: ClusterId
@@ -95,7 +95,7 @@ export function withCallerDecision(
   generation: Generation,
   decision: Pick<Decision, 'kind' | 'previous'>,
 ): History {
-  // A rotation adopts the current password only on its way, so its reason isn't the adoption's.
+  // `--reason` describes the rotation, so don't attach it to the adoption that comes before that.
   const reason = decision.kind === 'adopt' ? undefined : storedReason(request.reason)
   return withDecision(
     history,
@@ -117,7 +117,7 @@ export function desiredEverywhere(
 }
 
 /**
- * Returns desired passwords for no Region. A kind's `choose` returns this if it has no password to
+ * Returns desired passwords for no Region. A kind's `choosePasswords` returns this if it has no password to
  * set, and leaves it to `requireReady` to refuse the change.
  */
 export function nothingToSet(context: ChangeContext): DesiredPasswords {
@@ -133,7 +133,7 @@ export type ChangeScope = Pick<ChangeContext, 'family' | 'request'>
  */
 export function conditionInChange(
   { family, request }: ChangeScope,
-  { region, listings, probe }: ListedRegion,
+  { region, listings, probe }: RegionWithUsers,
   credentials?: readonly Credential[],
 ): Condition {
   const seen = { listings, probe, skip: request.skip, credentials }
@@ -148,7 +148,7 @@ export function conditionInChange(
  */
 export function losesService(
   scope: ChangeScope,
-  listedRegion: ListedRegion,
+  listedRegion: RegionWithUsers,
   current: readonly Credential[],
   next: readonly Credential[],
 ): boolean {

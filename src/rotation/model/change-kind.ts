@@ -1,11 +1,11 @@
 // What a kind of change, such as a rotation or a failover, has to decide. Each kind is one file in
 // kinds/ or dr/. The plan and `converge` ask the kind and its rules, and never which kind it is.
 
-import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
+import type { Step } from '../../core/steps/step.js'
 import type { Advice } from '../../family/next-step/advice.js'
-import type { RepeatedChange, StepInputs } from '../../family/next-step/facts.js'
+import type { AdviceInputs, RepeatedChange } from '../../family/next-step/facts.js'
 import type { Finding } from '../../family/results/findings.js'
 import type { ChangeKindName, ChangeResult } from './change.js'
 import type {
@@ -14,15 +14,15 @@ import type {
   DesiredPasswords,
   GivenPasswords,
   LeasedContext,
-  ListedRegion,
   PasswordSources,
+  RegionWithUsers,
 } from './change-context.js'
 import type { PlanNote } from './plan-note.js'
 import type { UnusableRegion } from './remedies.js'
 
 /**
  * The behavior of a kind of change. `BASE_KIND` has the defaults, and `rulesOf` returns the fixed
- * rules that go with its name. The methods are listed in the order in which a run calls them.
+ * rules that go with its name.
  */
 export interface ChangeKind {
   readonly name: ChangeKindName
@@ -34,7 +34,7 @@ export interface ChangeKind {
    * confirmed.
    * @throws {LockstepError} `USAGE`
    */
-  sources(context: ChangeContext): PasswordSources
+  passwordSources(context: ChangeContext): PasswordSources
 
   /**
    * Throws if the change must not be made. The plan calls it, and the run calls it again once it
@@ -46,7 +46,7 @@ export interface ChangeKind {
    * Tries current passwords that the state lacks, and returns those that may be stored.
    * @throws {LockstepError} if the change can't be made without one that was refused
    */
-  confirmCurrent(
+  verifyCurrentPasswords(
     context: LeasedContext,
     givenPasswords: GivenPasswords,
   ): Promise<ConfirmedCredential[]>
@@ -56,19 +56,19 @@ export interface ChangeKind {
    * `confirmed`, and the run with the real passwords. It must not throw: that is for
    * `requireReady`.
    */
-  choose(
+  choosePasswords(
     context: ChangeContext,
     givenPasswords: GivenPasswords,
     confirmed: readonly ConfirmedCredential[],
   ): DesiredPasswords
 
   /**
-   * Tells whether a Region gets no write and no hook, although `choose` has a generation for it.
+   * Tells whether a Region gets no write and no hook, although `choosePasswords` has a generation for it.
    * The plan asks, and the run asks again once it has tried the applications' passwords.
    */
   needsNoChange(
     context: ChangeContext,
-    listedRegion: ListedRegion,
+    listedRegion: RegionWithUsers,
     desiredPasswords: DesiredPasswords,
   ): boolean
 
@@ -80,12 +80,12 @@ export interface ChangeKind {
 
   /** Chooses what a person should do after the change has run, to its end or to a pause. */
   chooseAdvice(
-    inputs: StepInputs,
+    inputs: AdviceInputs,
     result: Pick<ChangeResult, 'outcome' | 'error' | 'findings'>,
   ): Advice | null
 
   /** The change to run again after a pause, or null if `rotate resume` can finish it. */
-  readonly toRepeat: RepeatedChange | null
+  readonly rerunAfterPause: RepeatedChange | null
 
   /** The handler that brings lost Regions back. Null except in a failback. */
   readonly rejoin: RejoinHandler | null
@@ -123,9 +123,10 @@ export interface RejoinContext extends Omit<LeasedContext, 'regions' | 'inFlight
 }
 
 /** A Region as a run knows it just now. */
-export interface RegionSnapshot extends Pick<ListedRegion, 'region' | 'clusters'> {
+export interface RegionSnapshot extends Pick<RegionWithUsers, 'region' | 'clusters'> {
   /**
-   * The applications' passwords. Empty while a change has left it open which ones the HSMs have.
+   * The applications' passwords. Empty if an unfinished change makes it unknown which passwords the
+   * HSMs have.
    */
   readonly credentials: readonly Credential[]
   /** Whether every HSM accepted them when the run last tried. */

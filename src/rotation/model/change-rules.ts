@@ -34,7 +34,7 @@ interface ChangeRules {
   /** With `alternate`, whether it also sets the inactive user on a cluster from a backup. */
   readonly setsInactiveUser: boolean
   /** Whether a stored password that was refused gets one more try, even without `--retry`. */
-  readonly retriesStoredOnce: boolean
+  readonly retriesRefusedPasswordOnce: boolean
 }
 
 const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
@@ -47,7 +47,7 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: true,
     skipsLost: true,
     setsInactiveUser: false,
-    retriesStoredOnce: false,
+    retriesRefusedPasswordOnce: false,
   },
   repair: {
     subject: 'applications',
@@ -57,7 +57,7 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: false,
     skipsLost: true,
     setsInactiveUser: true,
-    retriesStoredOnce: false,
+    retriesRefusedPasswordOnce: false,
   },
   rollback: {
     subject: 'applications',
@@ -67,7 +67,7 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: false,
     skipsLost: true,
     setsInactiveUser: false,
-    retriesStoredOnce: false,
+    retriesRefusedPasswordOnce: false,
   },
   failover: {
     subject: 'applications',
@@ -78,8 +78,8 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: false,
     skipsLost: false,
     setsInactiveUser: true,
-    // The failover's check has made that try already.
-    retriesStoredOnce: false,
+    // The check with which a failover begins has already retried the refused password.
+    retriesRefusedPasswordOnce: false,
   },
   failback: {
     subject: 'applications',
@@ -89,7 +89,7 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: false,
     skipsLost: false,
     setsInactiveUser: true,
-    retriesStoredOnce: true,
+    retriesRefusedPasswordOnce: true,
   },
   admins: {
     subject: 'admins',
@@ -100,7 +100,7 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: false,
     skipsLost: false,
     setsInactiveUser: false,
-    retriesStoredOnce: false,
+    retriesRefusedPasswordOnce: false,
   },
 }
 

@@ -9,7 +9,7 @@ import type { Status } from '../../family/regions/status.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import type { HookName } from '../../family/settings/settings.js'
 import type { PasswordName } from '../../family/state/decisions.js'
-import type { ChangingKind } from '../../family/state/document.js'
+import type { UnfinishedChangeKind } from '../../family/state/document.js'
 import type { PlanNote, PlannedWait } from './plan-note.js'
 
 /**
@@ -37,7 +37,7 @@ export interface ChangeRequest {
    * Whether a change may prompt for a current password that lockstep doesn't know. Without that
    * password, a rotation can't be rolled back.
    */
-  readonly asksForCurrent?: boolean | undefined
+  readonly promptsForCurrentPassword?: boolean | undefined
   /** The Region before whose stage the run pauses. */
   readonly pauseBefore?: RegionName | undefined
   /** The text of `--reason`, which is stored with the decision. */
@@ -46,7 +46,7 @@ export interface ChangeRequest {
    * Which try of a scheduled rotation this is, counted from 1. The count starts again once a change
    * has finished. Only `rotateIfDue` sets it.
    */
-  readonly attempt?: number | undefined
+  readonly scheduledAttempt?: number | undefined
   /**
    * Returns why another family of an `--all` run keeps this one from beginning a stage, as an
    * error's message. It's null as long as the other families are fine.
@@ -87,11 +87,12 @@ export interface PlanSummary {
     | 'published'
     | { readonly createdAt: string; readonly name: PasswordName }
   /** The kind of the unfinished change that this plan finishes, or null if it finishes none. */
-  readonly finishes: ChangingKind | null
+  readonly finishes: UnfinishedChangeKind | null
   /** Whether it would set a password that isn't new, and so could bring an outdated one back. */
   readonly setsKnownPassword: boolean
   /**
-   * Whether a password may be set. Even without `stages`, a login that fails can make it necessary.
+   * Whether a password may be set. That can be true although this plan has no stage, since a login
+   * that fails during the run adds one.
    */
   readonly maySet: boolean
   readonly regions: readonly RegionSummary[]

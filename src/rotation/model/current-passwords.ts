@@ -2,12 +2,12 @@
 // has "published" the passwords that its applications get: see `publishedCredentials`.
 
 import { LockstepError, Message } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
 import { rerunStep } from '../../core/io/io.js'
 import { MistypedPasswordError } from '../../core/io/reprompt.js'
 import { formatCluster } from '../../core/model/cluster.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
+import type { Step } from '../../core/steps/step.js'
 import { formatList } from '../../core/text/format.js'
 import {
   matchUsers,
@@ -42,7 +42,7 @@ import {
   type LeasedContext,
   storedHistory,
 } from './change-context.js'
-import { stepInputsOfChange } from './remedies.js'
+import { adviceInputsOfChange } from './remedies.js'
 
 /** Returns the passwords that the Regions have published, in the order of the Regions. */
 export function allPublishedCredentials({ family, regions }: ChangeContext): Credential[] {
@@ -141,7 +141,7 @@ export function requireNoDrift(
         `${region.name} has a password of ${credential.user.name} that lockstep didn't set`,
         `It's in that Region's secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
-      toStep(adviceForDrift(stepInputsOfChange(context)), context.family),
+      toStep(adviceForDrift(adviceInputsOfChange(context)), context.family),
     )
   }
 }
@@ -184,7 +184,7 @@ export function currentRefusedError(
   const listings = regions.flatMap((region) => region.listings)
   if (isLockedEverywhere(listings, credential.user)) {
     const lock = `Failed logins have locked ${credential.user.name} on every cluster, so its password can't be tested.`
-    return new LockstepError('LOGIN_REFUSED', message, lock).withRemedy(alternative)
+    return new LockstepError('LOGIN_REFUSED', message, lock).appendRemedy(alternative)
   }
   const isTyped = wasTyped(givenPasswords, credential)
   const retryStep = isTyped
@@ -195,8 +195,8 @@ export function currentRefusedError(
   // A person who sees this error has been prompted twice, so prefer the alternative's command to
   // yet another try.
   return new ErrorClass('LOGIN_REFUSED', message, warning)
-    .withRemedy(alternative)
-    .withRemedy(alternative?.command ? null : retryStep)
+    .appendRemedy(alternative)
+    .appendRemedy(alternative?.command ? null : retryStep)
 }
 
 /** Tells whether a person has typed this current password at a prompt. */

@@ -1,8 +1,8 @@
 // The remedies of the errors that several kinds of change share.
 
-import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
+import type { Step } from '../../core/steps/step.js'
 import {
   adviceForDrift,
   adviseRotation,
@@ -10,7 +10,7 @@ import {
   adviseTypingNew,
   canRotate,
 } from '../../family/next-step/change-advice.js'
-import { type RunFacts, type StepInputs, stepInputs } from '../../family/next-step/facts.js'
+import { type AdviceInputs, adviceInputs, type RunFacts } from '../../family/next-step/facts.js'
 import type { Reason } from '../../family/next-step/instructions.js'
 import { nextStep } from '../../family/next-step/next-step.js'
 import { toStep } from '../../family/next-step/to-step.js'
@@ -33,8 +33,8 @@ export interface UnusableRegion {
  */
 export function failoverStepIfLost(context: ChangeContext, unusable: UnusableRegion): Step | null {
   const { name, mayBeLost, hasOthers } = unusable
-  const seen = new Map([[name, { probe: 'unreachable' } as const]])
-  return hasOthers && mayBeLost ? familyNextStep(context, { seen }) : null
+  const observations = new Map([[name, { probe: 'unreachable' } as const]])
+  return hasOthers && mayBeLost ? familyNextStep(context, { observations }) : null
 }
 
 /**
@@ -50,7 +50,7 @@ export function stepForRefusedPassword(
   user: HsmUserRef,
   reason: Reason,
 ): Step | null {
-  const inputs = stepInputsOfChange(context)
+  const inputs = adviceInputsOfChange(context)
   const advice = canRotate(inputs)
     ? (adviseTypingNew(inputs, user, reason) ?? adviseRotation(inputs, 'if-no-password-works'))
     : adviceForDrift(inputs)
@@ -62,15 +62,15 @@ export function stepForRefusedPassword(
  * that is possible.
  */
 export function stepForUnknownPassword(context: ChangeContext, user: HsmUserRef): Step {
-  const inputs = stepInputsOfChange(context)
+  const inputs = adviceInputsOfChange(context)
   const typeCurrent = adviseTypingCurrent(inputs, user, 'if-password-known')
   const alternative = canRotate(inputs) ? adviseRotation(inputs, 'if-password-unknown') : undefined
   return toStep({ ...typeCurrent, alternative }, context.family)
 }
 
 /** Returns what the functions in family/next-step/ need to know about a change's family. */
-export function stepInputsOfChange(context: ChangeContext): StepInputs {
-  return stepInputs(context.family, regionsByName(context), context.request.skip)
+export function adviceInputsOfChange(context: ChangeContext): AdviceInputs {
+  return adviceInputs(context.family, regionsByName(context), context.request.skip)
 }
 
 function regionsByName({ regions }: ChangeContext): RegionsByName {

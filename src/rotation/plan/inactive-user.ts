@@ -7,7 +7,7 @@ import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import { credentialFor, credentialsOf } from '../../family/secrets/credentials.js'
 import { userRecord } from '../../family/state/document.js'
 import { generationById } from '../../family/state/history.js'
-import { type ChangeContext, type ListedRegion, storedHistory } from '../model/change-context.js'
+import { type ChangeContext, type RegionWithUsers, storedHistory } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import { rulesOf } from '../model/change-rules.js'
 
@@ -30,7 +30,7 @@ export interface InactiveUser {
 export function inactiveUsersToSet(
   context: ChangeContext,
   kind: ChangeKind,
-  { region, clusters }: ListedRegion,
+  { region, clusters }: RegionWithUsers,
   active: readonly Credential[],
 ): InactiveUser[] {
   const { settings } = context.family

@@ -56,7 +56,9 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
   const stages = blocker ? [] : expectedStages(plan)
   const inactiveUsers = stages
     .flat()
-    .flatMap((regionPlan) => inactiveUsersToSet(plan, kind, regionPlan, regionPlan.expected))
+    .flatMap((regionPlan) =>
+      inactiveUsersToSet(plan, kind, regionPlan, regionPlan.plannedCredentials),
+    )
   return {
     family: settings.name,
     kind: kind.name,
@@ -148,9 +150,9 @@ function unfinishedChangeKind(
   { family }: Plan,
   changedRegions: readonly RegionPlan[],
 ): PlanSummary['finishes'] {
-  const finished = changedRegions.find(({ region: { state }, expected }) => {
+  const finished = changedRegions.find(({ region: { state }, plannedCredentials }) => {
     const desired = credentialsOf(family.settings, desiredGeneration(state.document))
-    return isUnfinished(state.document) && includesCredentials(desired, expected)
+    return isUnfinished(state.document) && includesCredentials(desired, plannedCredentials)
   })
   return finished ? unfinishedKind(finished.region.state.document) : null
 }
@@ -158,7 +160,7 @@ function unfinishedChangeKind(
 function summarizePlannedRegion(plan: Plan, name: RegionName): RegionSummary {
   const regionPlan = plan.regions.find(({ region }) => region.name === name)
   if (regionPlan === undefined) {
-    const blocker = plan.blockers.get(name) ?? null
+    const blocker = plan.regionBlockers.get(name) ?? null
     const leftOut = plan.request.skip.lost.includes(name) ? 'lost' : 'skipped'
     const state = blocker ? 'unknown' : leftOut
     return { region: name, state, account: null, blocker }
@@ -168,7 +170,7 @@ function summarizePlannedRegion(plan: Plan, name: RegionName): RegionSummary {
 }
 
 function summarizeStageRegion(plan: Plan, regionPlan: RegionPlan, isFirst: boolean): StageRegion {
-  const { region, clusters, expected } = regionPlan
+  const { region, clusters, plannedCredentials } = regionPlan
   const { changing } = region.state.document
   const published = publishedCredentials(plan.family.settings, region)
   return {
@@ -182,7 +184,7 @@ function summarizeStageRegion(plan: Plan, regionPlan: RegionPlan, isFirst: boole
     awaitsHook:
       isStopped(regionPlan) &&
       String(changing?.error) === 'HOOK_FAILED' &&
-      !replacesPublishedPassword(region, published, expected),
+      !replacesPublishedPassword(region, published, plannedCredentials),
     isDegraded: conditionInChange(plan, regionPlan) === 'degraded',
     publishes: outdatedSecrets(regionPlan).map(({ secret }) => secret.name),
   }
@@ -206,14 +208,14 @@ function plannedWait(plan: Plan): PlannedWait | null {
   const { family, regions } = plan
   const now = family.clock.now()
   const desired = credentialsOf(family.settings, desiredGeneration(storedHistory(plan)))
-  const waits = regions.map(({ region, expected }) => {
+  const waits = regions.map(({ region, plannedCredentials }) => {
     const leasedState = {
       ...region.state.document,
       inFlight: plan.inFlight.get(region.name) ?? null,
     }
     return {
       region: region.name,
-      ms: earliestSafeWriteAt(plan, leasedState, expected) - now,
+      ms: earliestSafeWriteAt(plan, leasedState, plannedCredentials) - now,
       resumeMs: earliestSafeWriteAt(plan, leasedState, desired) - now,
     }
   })
@@ -231,13 +233,18 @@ function plannedWait(plan: Plan): PlannedWait | null {
 function notesOnKeys(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNote[] {
   const { settings } = plan.family
   if (!settings.alternate) return []
-  const switching = changedRegions.filter(({ region, clusters, expected }) => {
+  const switching = changedRegions.filter(({ region, clusters, plannedCredentials }) => {
     const published = publishedCredentials(settings, region)
     // A person who fills an empty secret with the current password switches no user.
     if (published.length === 0 && passwordToSet(plan) === 'current') return false
-    return clusters.length > 0 && !expected.some(({ user }) => credentialFor([user], published))
+    return (
+      clusters.length > 0 &&
+      !plannedCredentials.some(({ user }) => credentialFor([user], published))
+    )
   })
-  const names = new Set(switching.flatMap(({ expected }) => expected.map(({ user }) => user.name)))
+  const names = new Set(
+    switching.flatMap(({ plannedCredentials }) => plannedCredentials.map(({ user }) => user.name)),
+  )
   return [...names].map((name) => ({ type: 'switches-user', user: name }))
 }
 
@@ -246,12 +253,14 @@ function notesOnSigners(regions: readonly RegionPlan[]): PlanNote[] {
     .flatMap(({ listings }) => listings)
     .flatMap((listing) => listing.requiredSigners)
   if (signers.length === 0) return []
-  const writesPerTarget = Math.max(...regions.map(({ expected }) => expected.length))
+  const writesPerTarget = Math.max(
+    ...regions.map(({ plannedCredentials }) => plannedCredentials.length),
+  )
   return [{ type: 'needs-signatures', signers, writesPerTarget }]
 }
 
 function notesOnRegion(plan: Plan, regionPlan: RegionPlan): PlanNote[] {
-  const { region, clusters, expected } = regionPlan
+  const { region, clusters, plannedCredentials } = regionPlan
   const notes: PlanNote[] = []
   if (region.state.damage) notes.push({ type: 'replaces-damaged-state', region: region.name })
   for (const secret of region.secrets) {
@@ -260,7 +269,10 @@ function notesOnRegion(plan: Plan, regionPlan: RegionPlan): PlanNote[] {
   }
   for (const { clusterId } of clusters.filter(({ coversAllHsms }) => !coversAllHsms))
     notes.push({ type: 'skipped-hsm', clusterId })
-  return [...notes, ...expected.flatMap(({ user }) => notesOnMissingUser(plan, regionPlan, user))]
+  return [
+    ...notes,
+    ...plannedCredentials.flatMap(({ user }) => notesOnMissingUser(plan, regionPlan, user)),
+  ]
 }
 
 function notesOnMissingUser(plan: Plan, regionPlan: RegionPlan, user: HsmUserRef): PlanNote[] {

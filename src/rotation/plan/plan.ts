@@ -1,7 +1,7 @@
 // Works out what a password change would do, and what prevents it (its blockers), before any
 // prompt for an HSM's password.
 
-import { describeCaller, findCaller } from '../../aws/aws.js'
+import { fetchCallerLabel, fetchCallerOrUnknown } from '../../aws/aws.js'
 import {
   catchExpected,
   hasCode,
@@ -10,12 +10,12 @@ import {
   settleAll,
   withoutErrors,
 } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import { rerunStep } from '../../core/io/io.js'
 import { requireClones } from '../../core/model/clones.js'
 import { activeHsms, type Cluster, requireDistinctAddresses } from '../../core/model/cluster.js'
 import { type Credential, generatePassword } from '../../core/model/password.js'
+import type { Step } from '../../core/steps/step.js'
 import { formatList, formatMinute } from '../../core/text/format.js'
 import type { GivenCredential, UserPasswordSource } from '../../family/context/given-passwords.js'
 import { requireAdminAllowed } from '../../family/logins/admin-login.js'
@@ -48,7 +48,7 @@ import {
   requireRotatable,
   requireUserListed,
 } from '../../hsm/users/listed-users.js'
-import type { ListedRegion } from '../model/change-context.js'
+import type { RegionWithUsers } from '../model/change-context.js'
 import {
   type ChangeContext,
   conditionInChange,
@@ -86,18 +86,18 @@ export interface Plan extends DraftPlan {
   /** The Regions that have no blocker. */
   readonly regions: readonly RegionPlan[]
   /** The first blocker of each of the other Regions. */
-  readonly blockers: ReadonlyMap<RegionName, LockstepError>
+  readonly regionBlockers: ReadonlyMap<RegionName, LockstepError>
   /** The error that prevents the change, if any: a Region's, or else the whole family's. */
   readonly blocker: LockstepError | null
 }
 
 /** What a command would do in one Region. */
-export interface RegionPlan extends ListedRegion {
+export interface RegionPlan extends RegionWithUsers {
   /** The ARN with which lockstep has signed in to this Region. */
   readonly callerArn: string
   readonly listings: readonly TargetPlan[]
   /** The passwords to be set here, which may be placeholders. Empty if none were chosen. */
-  readonly expected: readonly Credential[]
+  readonly plannedCredentials: readonly Credential[]
 }
 
 /** The users on one target, and who must sign a change there. */
@@ -132,16 +132,16 @@ export async function buildPlan(input: PlanInput): Promise<Plan> {
   }))
   const results = await settleAll(pendingResults)
   const regions = withoutErrors(results.map(({ result }) => result))
-  const blockers = new Map<RegionName, LockstepError>()
+  const regionBlockers = new Map<RegionName, LockstepError>()
   for (const { name, result } of results) {
     if (!(result instanceof LockstepError)) continue
-    blockers.set(name, result.withRemedy(remedyForBlocker(draft, regions, name, result)))
+    regionBlockers.set(name, result.appendRemedy(remedyForBlocker(draft, regions, name, result)))
   }
   // What to do about a Region that may be lost comes before any other advice.
-  const errors = [...blockers.values()]
+  const errors = [...regionBlockers.values()]
   const blocker = errors.find(isUnreachableError) ?? errors[0] ?? null
   const caller = regions[0] ? await fetchCallerIdentity(input, regions[0]) : ''
-  const plan = { ...draft, regions, caller, blockers, blocker }
+  const plan = { ...draft, regions, caller, regionBlockers, blocker }
   const familyBlocker = blocker ?? (await catchExpected(requireFamilyReady(plan)))
   if (familyBlocker) return { ...plan, blocker: familyBlocker }
   requirePausable(input.family.settings, input.request, expectedStages(plan))
@@ -156,7 +156,7 @@ export function expectedStages(plan: Plan): RegionPlan[][] {
   const { kind, regions } = plan
   const changed = regions.filter(
     (regionPlan) =>
-      regionPlan.expected.length > 0 &&
+      regionPlan.plannedCredentials.length > 0 &&
       !kind.needsNoChange(plan, regionPlan, plan.desiredPasswords),
   )
   return stagesOf(plan, kind, changed)
@@ -168,7 +168,7 @@ export function stopsApplications(input: PlanInput, regionPlan: RegionPlan): boo
   const { settings } = family
   const published = publishedCredentials(settings, regionPlan.region)
   const downtime = chooseDowntime(kind, {
-    losesService: losesService(input, regionPlan, published, regionPlan.expected),
+    losesService: losesService(input, regionPlan, published, regionPlan.plannedCredentials),
     hasStopHook: Boolean(settings.hooks['before-change']),
   })
   return downtime === 'stop'
@@ -190,9 +190,11 @@ export function workingRegionsToStop(
 /** Returns a Region's secrets that don't have the expected passwords yet, and must be written. */
 export function outdatedSecrets({
   region,
-  expected,
-}: Pick<RegionPlan, 'region' | 'expected'>): PublishedSecret[] {
-  return region.secrets.filter((secret) => expected.length > 0 && !secret.hasOneOf(expected))
+  plannedCredentials,
+}: Pick<RegionPlan, 'region' | 'plannedCredentials'>): PublishedSecret[] {
+  return region.secrets.filter(
+    (secret) => plannedCredentials.length > 0 && !secret.hasOneOf(plannedCredentials),
+  )
 }
 
 /** Lets the kind choose its passwords, with placeholders for those that a person will give. */
@@ -207,7 +209,7 @@ function draftPlan(input: PlanInput): DraftPlan {
   )
   const regions = readable.map((region) => withoutListings(input, region))
   const context = { ...input, regions, inFlight, caller: '' }
-  const sources = kind.sources(context)
+  const sources = kind.passwordSources(context)
   const placeholders = {
     current: sources.current.map(placeholderFor),
     next: sources.next.map(placeholderFor),
@@ -216,7 +218,7 @@ function draftPlan(input: PlanInput): DraftPlan {
     ...context,
     sources,
     placeholders,
-    desiredPasswords: kind.choose(context, placeholders, []),
+    desiredPasswords: kind.choosePasswords(context, placeholders, []),
   }
 }
 
@@ -225,7 +227,10 @@ function placeholderFor({ user }: UserPasswordSource): GivenCredential {
 }
 
 /** Returns a Region with its active HSMs, whose users haven't been listed yet. */
-function withoutListings({ family, request, sessions }: PlanInput, region: Region): ListedRegion {
+function withoutListings(
+  { family, request, sessions }: PlanInput,
+  region: Region,
+): RegionWithUsers {
   const { utility } = sessions.client
   const clusters = activeClustersWithState(family.settings, region, utility, request.skip)
   return { region, clusters, listings: [] }
@@ -236,29 +241,33 @@ async function planRegion(draft: DraftPlan, region: Region): Promise<RegionPlan>
   const { family, kind, request } = draft
   const { settings } = family
   const damage = family.states.damageError(region.state)
-  // A failover stores passwords only where it sets them, so a replaced state would stay empty.
+  // A failover must not replace a damaged state. It stores a password only where it sets one, so
+  // the new state might stay empty.
   if (damage && (!request.takeOver || rulesOf(kind).isEmergency)) throw damage
-  if (!request.takeOver) requireNotInUse(draft, region)
+  if (!request.takeOver) requireNoOtherChange(draft, region)
 
   const listedRegion = withoutListings(draft, region)
   const { clusters } = listedRegion
-  const expected = credentialsOf(settings, draft.desiredPasswords.byRegion.get(region.name))
+  const plannedCredentials = credentialsOf(
+    settings,
+    draft.desiredPasswords.byRegion.get(region.name),
+  )
   // In a Region that will be left alone if it works, an HSM that is still starting is no blocker.
   const expectsNoChange =
-    expected.length === 0 ||
+    plannedCredentials.length === 0 ||
     (clusters.length > 0 && kind.needsNoChange(draft, listedRegion, draft.desiredPasswords))
   if (!expectsNoChange) requireChangeable(settings.members, region.clusters, request.skip)
-  for (const secret of outdatedSecrets({ region, expected }))
+  for (const secret of outdatedSecrets({ region, plannedCredentials }))
     secret.requirePublishable(settings, readableRegions(draft.allRegions))
 
   const listings = settleAll(
-    clusters.map((cluster) => planCluster(draft, cluster, expected, expectsNoChange)),
+    clusters.map((cluster) => planCluster(draft, cluster, plannedCredentials, expectsNoChange)),
   )
-  const callerArn = findCaller(family.aws, family.scopeOf(region.name))
+  const callerArn = fetchCallerOrUnknown(family.aws, family.scopeOf(region.name))
   await settleAll<unknown>([listings, callerArn])
   return {
     ...listedRegion,
-    expected,
+    plannedCredentials,
     callerArn: await callerArn,
     listings: (await listings).flat(),
   }
@@ -268,7 +277,7 @@ async function planRegion(draft: DraftPlan, region: Region): Promise<RegionPlan>
  * Throws if another run has the Region's lease, or if the change must not start over an unfinished
  * one. `--take-over` overrides both.
  */
-function requireNotInUse(draft: DraftPlan, { state }: Region): void {
+function requireNoOtherChange(draft: DraftPlan, { state }: Region): void {
   const { family, request, kind } = draft
   const lease = liveLease(state.document, family.clock.now())
   const mustFinish = isUnfinished(state.document) && rulesOf(kind).refusesUnfinished
@@ -304,10 +313,10 @@ function requireNotInUse(draft: DraftPlan, { state }: Region): void {
 async function planCluster(
   { family, request, sessions }: PlanInput,
   cluster: ActiveClusterWithState,
-  expected: readonly Credential[],
+  plannedCredentials: readonly Credential[],
   expectsNoChange: boolean,
 ): Promise<TargetPlan[]> {
-  if (expected.length === 0) return []
+  if (plannedCredentials.length === 0) return []
   const adminState = await requireAdminAllowed(
     adminScopeOf(family, cluster, request.retry || expectsNoChange),
     cluster,
@@ -319,7 +328,7 @@ async function planCluster(
     const listing = { target, users: await session.listUsers(target) }
     const admin = likelyAdmin(listing, cluster.admin, family.settings.secondAdmin)
     const requiredSigners = requireAdmin(listing, admin, quorum.change, family.settings.signers)
-    for (const { user } of expected) requireRotatable(listing, user)
+    for (const { user } of plannedCredentials) requireRotatable(listing, user)
     listings.push({ ...listing, requiredSigners, cluster, adminState })
   }
   return listings
@@ -420,5 +429,5 @@ async function fetchCallerIdentity(
   { region, callerArn }: RegionPlan,
 ): Promise<string> {
   const scope = family.scopeOf(region.name)
-  return scope.roleArn === undefined ? callerArn : describeCaller(family.aws, scope)
+  return scope.roleArn === undefined ? callerArn : fetchCallerLabel(family.aws, scope)
 }

@@ -15,12 +15,12 @@ import type { Plan, RegionPlan } from './plan.js'
 /** Predicts which of the utility's commands `HsmWriter` will use in a Region. */
 export function predictCommands(plan: Plan, regionPlan: RegionPlan, isFirst: boolean): string[] {
   const { settings } = plan.family
-  const { region, listings, expected } = regionPlan
+  const { region, listings, plannedCredentials } = regionPlan
   if (listings.length === 0) return []
   const { commands, copyReplacesPassword } = capabilitiesOf(plan.sessions.client.utility)
   const { setPassword, copyUser } = commands
   if (!copyReplacesPassword) return [setPassword]
-  const isKept = includesCredentials(publishedCredentials(settings, region), expected)
+  const isKept = includesCredentials(publishedCredentials(settings, region), plannedCredentials)
   if (isKept && !isStopped(regionPlan)) return [`${setPassword} where needed`]
   if (hasQuorum(regionPlan) || rulesOf(plan.kind).subject === 'admins') return [setPassword]
   if (!isFirst) return [copyUser]

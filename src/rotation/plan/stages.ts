@@ -8,7 +8,7 @@ import type { FamilySettings } from '../../family/settings/settings.js'
 import { rulesOfLastDecision } from '../../family/state/decisions.js'
 import type { History } from '../../family/state/history.js'
 import type { ChangeRequest } from '../model/change.js'
-import type { ChangeScope, ListedRegion } from '../model/change-context.js'
+import type { ChangeScope, RegionWithUsers } from '../model/change-context.js'
 import { conditionInChange } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import { rulesOf } from '../model/change-rules.js'
@@ -22,7 +22,7 @@ import { rulesOf } from '../model/change-rules.js'
  * no login works. So a failback begins with the other Regions that are down, continues with the
  * returning ones that are down, and ends with the rest.
  */
-export function stagesOf<T extends ListedRegion>(
+export function stagesOf<T extends RegionWithUsers>(
   scope: ChangeScope,
   kind: ChangeKind,
   regions: readonly T[],
@@ -60,7 +60,7 @@ export function stagesOf<T extends ListedRegion>(
 }
 
 /** Tells whether a Region is down, or has HSMs for which it has never published a password. */
-export function lacksWorkingLogin(scope: ChangeScope, listedRegion: ListedRegion): boolean {
+export function lacksWorkingLogin(scope: ChangeScope, listedRegion: RegionWithUsers): boolean {
   const { settings } = scope.family
   const published = publishedCredentials(settings, listedRegion.region)
   const isUnknown = listedRegion.clusters.length > 0 && !hasAllCredentials(settings, published)
@@ -74,7 +74,7 @@ export function lacksWorkingLogin(scope: ChangeScope, listedRegion: ListedRegion
 export function requirePausable(
   settings: FamilySettings,
   { pauseBefore }: ChangeRequest,
-  stages: readonly (readonly ListedRegion[])[],
+  stages: readonly (readonly RegionWithUsers[])[],
 ): void {
   const [first = [], ...later] = stages.map(regionNames)
   if (pauseBefore === undefined || later.flat().includes(pauseBefore)) return
@@ -91,7 +91,7 @@ export function requirePausable(
 }
 
 /** Returns the Regions' names for a list of their plans or goals, in the same order. */
-export function regionNames(stage: readonly Pick<ListedRegion, 'region'>[]): RegionName[] {
+export function regionNames(stage: readonly Pick<RegionWithUsers, 'region'>[]): RegionName[] {
   return stage.map(({ region }) => region.name)
 }
 
@@ -107,7 +107,7 @@ export function hasStages({ secret, stages }: FamilySettings): boolean {
  * Returns the stages in their normal order: those of lockstep.yaml, then one for each other Region
  * with HSMs, and last one for all remaining cold Regions.
  */
-function usualStages<T extends ListedRegion>(
+function usualStages<T extends RegionWithUsers>(
   { stages = [] }: FamilySettings,
   regions: readonly T[],
 ): T[][] {

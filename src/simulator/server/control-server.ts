@@ -21,7 +21,7 @@ export interface ControlContext {
 
 /**
  * Creates the server for `control/client.ts`. It answers only requests with the token.
- * @param getControlled returns null until the simulator is ready
+ * @param getContext returns null until the simulator is ready
  */
 export function createControlServer(
   token: string,

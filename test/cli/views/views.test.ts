@@ -16,10 +16,10 @@ import { renderPlan } from '../../../src/cli/views/plan.js'
 import { describeNotes } from '../../../src/cli/views/plan-notes.js'
 import { planHeadline, planQuestion } from '../../../src/cli/views/plan-wording.js'
 import { renderStatus } from '../../../src/cli/views/status.js'
-import { ExternalCommand, LockstepCommand } from '../../../src/core/errors/command.js'
 import { ERROR_CODES, exitCodeOf, LockstepError } from '../../../src/core/errors/errors.js'
-import { NO_GLOBAL_FLAGS } from '../../../src/core/errors/global-flags.js'
 import type { RunEvent } from '../../../src/core/io/io.js'
+import { ExternalCommand, LockstepCommand } from '../../../src/core/steps/command.js'
+import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
 import type { ChangeResult, PlanSummary } from '../../../src/rotation/model/change.js'
 import type { StatusWithStep } from '../../../src/status/status-report.js'
 import { readStatus } from '../../../src/status/status-report.js'
@@ -51,7 +51,7 @@ describe('with alternating users, and no before-change', () => {
     const screen = screenOfRun(world, await world.change(next, { restart: true }))
     expect(screen).not.toMatch(/must stop|Stop the/)
     expect(screen).toContain(verdict)
-    expect(world.runs(US)).toBe(true)
+    expect(world.applicationsWork(US)).toBe(true)
   })
 
   test('storing the current password announces a switch only if a secret has the other user', async () => {

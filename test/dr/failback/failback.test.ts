@@ -23,7 +23,7 @@ describe('dr failback', () => {
     const { outcome, next } = await failBackToSource(world)
     expect(outcome).toBe('partial')
     expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
-    expect([US, EU, AP].map((region) => world.works(region))).toEqual([true, true, true])
+    expect([US, EU, AP].map((region) => world.acceptsPublished(region))).toEqual([true, true, true])
     expect(commandsIn(next)).toContain('lockstep rotate resume payments')
   })
 
@@ -72,7 +72,7 @@ describe('dr failback', () => {
     await failOverFromSource(world)
     world.hsms.lock(USER, US)
     expect((await failBackToSource(world)).outcome).toBe('done')
-    expect(world.runs(US)).toBe(true)
+    expect(world.applicationsWork(US)).toBe(true)
     expect(world.state(AP)?.lastPublished).toEqual(world.state(EU)?.lastPublished)
   })
 
@@ -118,6 +118,6 @@ describe('dr failback', () => {
       'pending',
       'current',
     ])
-    expect(world.works(AP)).toBe(true)
+    expect(world.acceptsPublished(AP)).toBe(true)
   })
 })

@@ -57,7 +57,7 @@ describe('dr failover --start', () => {
     expect((second?.sentAt ?? 0) - (first?.sentAt ?? 0)).toBeGreaterThan(world.cloud.provisionMs)
     expect(new Set(world.hsms.in(B).map(({ zone }) => zone)).size).toBe(2)
     expect(result.outcome).toBe('done')
-    expect(world.runs(EU)).toBe(true)
+    expect(world.applicationsWork(EU)).toBe(true)
     expectScreen('failover-start.txt', [
       ...renderPlans([], plans),
       '',
@@ -92,7 +92,7 @@ describe('dr failover --start', () => {
       await world.time.pass(MINUTE)
       expect({ nth, hsms: world.hsms.in(B).length }).toEqual({ nth, hsms: 2 })
       await startFailover(world).result()
-      expect({ nth, works: world.works(EU) }).toEqual({ nth, works: true })
+      expect({ nth, works: world.acceptsPublished(EU) }).toEqual({ nth, works: true })
     }
   })
 
@@ -119,7 +119,7 @@ describe('dr failover --start', () => {
     const { outcome, error, next } = await startFailover(world).result()
     expect(outcome).toBe('partial')
     expect(error?.code).toBe('AWS_DENIED')
-    expect(world.works(EU)).toBe(true)
+    expect(world.acceptsPublished(EU)).toBe(true)
     expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US} --start ${EU}`])
   })
 
@@ -232,7 +232,7 @@ describe('dr failover --start', () => {
     world.calls.at({ name: 'setPassword', user: USER }, 'deny')
     const { outcome, next } = await startFailover(world).result()
     expect(outcome).toBe('partial')
-    expect(world.runs(EU)).toBe(true)
+    expect(world.applicationsWork(EU)).toBe(true)
     expect(commandsIn(next)).toEqual([`lockstep rotate start payments`])
     await world.change('rotate', { skip: skipping(US) })
     expect((await startFailover(world).result()).outcome).toBe('done')

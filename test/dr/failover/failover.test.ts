@@ -56,7 +56,7 @@ describe('dr failover', () => {
     const world = await rotatedWorld()
     world.hsms[harm](USER, AP)
     expect((await failOverFromSource(world)).outcome).toBe('done')
-    expect(world.works(AP)).toBe(true)
+    expect(world.acceptsPublished(AP)).toBe(true)
     expect(world.calls.hsmWrites.filter(({ region }) => region !== AP)).toEqual([])
   })
 
@@ -72,8 +72,8 @@ describe('dr failover', () => {
 
     await world.time.pass(RESPONSE_TIMEOUT_MS)
     expect(world.hooks).toEqual([`before-change ${EU}`, `after-change ${EU}`])
-    expect(world.works(EU)).toBe(true)
-    expect(world.works(AP)).toBe(true)
+    expect(world.acceptsPublished(EU)).toBe(true)
+    expect(world.acceptsPublished(AP)).toBe(true)
     expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
   })
 
@@ -106,7 +106,7 @@ describe('dr failover', () => {
       outcome: 'done',
       change: { undone: [EU] },
     })
-    expect(world.works(EU)).toBe(true)
+    expect(world.acceptsPublished(EU)).toBe(true)
     expect(world.applications.running.has(EU)).toBe(true)
   })
 
@@ -116,7 +116,7 @@ describe('dr failover', () => {
     await world.startChange('rotate').stopped()
     world.calls.at({ name: 'before-change' }, 'deny', 'always')
     expect((await failOverFromSource(world)).outcome).toBe('done')
-    expect(world.runs(EU)).toBe(true)
+    expect(world.applicationsWork(EU)).toBe(true)
   })
 
   test("a failover takes a running rotation's leases, so that it can't stop the remaining Regions", async () => {
@@ -159,7 +159,7 @@ describe('dr failover', () => {
     const world = await rotatedWorld()
     world.overwriteSecret(EU, FIRST_PASSWORD)
     expect((await failOverFromSource(world)).outcome).toBe('done')
-    expect(world.works(EU)).toBe(true)
+    expect(world.acceptsPublished(EU)).toBe(true)
     expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(false)
   })
 
@@ -174,7 +174,7 @@ describe('dr failover', () => {
       const { outcome, regions } = await failOverFromSource(world)
       expect(outcome).toBe('partial')
       expect(regions[0]?.works).toBe(false)
-      expect(world.works(EU)).toBe(true)
+      expect(world.acceptsPublished(EU)).toBe(true)
       expect(regions[0]?.findings.map(({ code }) => code)).toEqual([
         'KEYS_MISSING',
         'ONE_HSM',
@@ -220,7 +220,7 @@ describe('dr failover', () => {
     await killInStage(world, EU)
     harm(world)
     await failOverFromSource(world)
-    expect(world.works(EU)).toBe(true)
+    expect(world.acceptsPublished(EU)).toBe(true)
     expect(world.applications.running.has(EU)).toBe(true)
   })
 
@@ -263,7 +263,7 @@ describe('dr failover', () => {
     const { outcome, regions } = await failOverFromSource(world, { takeOver: true })
     expect(outcome).toBe('partial')
     expect(regions[0]?.findings[0]?.code).toBe('STATE_UNUSABLE')
-    expect(world.works(AP)).toBe(true)
+    expect(world.acceptsPublished(AP)).toBe(true)
     expect(world.cloud.read(EU, STATE) === 'damaged').toBe(true)
   })
 
@@ -310,7 +310,7 @@ describe('dr failover', () => {
     expectScreen('failover-cold.txt', screenOfFailover(failover))
     world.hsms.add(B)
     expect((await failOverFromSource(world)).outcome).toBe('done')
-    expect(world.works(EU)).toBe(true)
+    expect(world.acceptsPublished(EU)).toBe(true)
   })
 })
 

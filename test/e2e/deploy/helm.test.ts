@@ -6,8 +6,8 @@ import { blockOf } from '../../docs/code-blocks.js'
 import { testWith } from '../../harness/installed.js'
 import { projectPath } from '../../harness/project.js'
 import { claimAddress, startServer } from '../../harness/servers.js'
-import { PASSWORDS, Site } from '../../harness/site.js'
 import { tempFolders } from '../../harness/temp-folder.js'
+import { PASSWORDS, Workspace } from '../../harness/workspace.js'
 import { ADMIN_TOKEN, KubeApi } from '../recipes/kube-api.js'
 import { CHART, REQUIRED_VALUES, renderChart, WITH_ALERTS } from './chart.js'
 import { CA_CERTIFICATE, runJob, runTool } from './job.js'
@@ -169,14 +169,17 @@ testWith(
   async () => {
     // While the first job has the family, its hook starts a second one.
     const second = 'tini -e 5 -- lockstep rotate start --all --due --yes 2>&1 | grep "in use by"'
-    await using site = await Site.open('cloudhsm-cli', { every: '90d', 'after-change': second })
+    await using workspace = await Workspace.open('cloudhsm-cli', {
+      every: '90d',
+      'after-change': second,
+    })
     await using address = await claimAddress()
     const flags = [`--web.listen-address=${address.host}:9091`, '--persistence.file=']
     await using _gateway = await startServer('prometheus-pushgateway', flags, /Listening on/)
     const pushgateway = `http://${address.host}:9091`
     const values = {
       ...WITH_ALERTS,
-      settings: await site.read('lockstep.yaml'),
+      settings: await workspace.read('lockstep.yaml'),
       check: { pushgateway },
     }
     const [production, staging] = [
@@ -184,7 +187,7 @@ testWith(
       await renderChart(values, 'staging'),
     ]
 
-    const env = { ...site.fleet.env, ...production.config.data, ADMIN: PASSWORDS.admin }
+    const env = { ...workspace.fleet.env, ...production.config.data, ADMIN: PASSWORDS.admin }
     const lines = [production.rotate, production.check, staging.check].map(({ spec }) => {
       const { command = ['entrypoint.sh'], args } =
         spec.jobTemplate.spec.template.spec.containers[0]
@@ -193,7 +196,7 @@ testWith(
     for (const line of lines)
       expect(await runJob(await newFolder(), line, env)).toMatchObject({ exitCode: 0 })
     expect(lines[0]?.join(' ')).toMatch(/^tini -e 5 --/)
-    expect((await site.passwords()).hsms).toEqual(['other', 'other'])
+    expect((await workspace.passwords()).hsms).toEqual(['other', 'other'])
 
     const metrics = await (await fetch(`${pushgateway}/metrics`)).text()
     const selectors: string[] = [production, staging]

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { spawnProgram } from '../../harness/lockstep.js'
 import { projectPath } from '../../harness/project.js'
-import { PASSWORDS, ROTATE, Site } from '../../harness/site.js'
 import { tempFolders } from '../../harness/temp-folder.js'
+import { PASSWORDS, ROTATE, Workspace } from '../../harness/workspace.js'
 import { CA_CERTIFICATE, readDeployFile, runJob } from './job.js'
 
 const CLIENT_KEY = CA_CERTIFICATE.replaceAll('CERTIFICATE', 'PRIVATE KEY')
@@ -13,21 +13,21 @@ const CLIENT_TLS = { LOCKSTEP_CLIENT_CERTIFICATE: CA_CERTIFICATE, LOCKSTEP_CLIEN
 
 const newFolder = tempFolders()
 
-test("a job and its hooks get the site's files from two variables", async () => {
-  await using site = await Site.open('cloudhsm-cli', {
+test("a job and its hooks get the workspace's files from two variables", async () => {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
     'after-change': 'lockstep password get --to file:$LOCKSTEP_REGION.password',
   })
   const scratch = await newFolder()
   const line = 'entrypoint.sh lockstep rotate start --yes --new-password env:NEW'
   const ended = await runJob(scratch, line.split(' '), {
-    ...site.fleet.env,
+    ...workspace.fleet.env,
     ADMIN: PASSWORDS.admin,
     NEW: PASSWORDS.new,
-    LOCKSTEP_SETTINGS: await site.read('lockstep.yaml'),
+    LOCKSTEP_SETTINGS: await workspace.read('lockstep.yaml'),
     LOCKSTEP_CA_CERTIFICATE: CA_CERTIFICATE.trim(),
   })
   expect(ended.exitCode).toBe(0)
-  expect((await site.passwords()).hsms).toEqual(['new', 'new'])
+  expect((await workspace.passwords()).hsms).toEqual(['new', 'new'])
   expect((await readFile(join(scratch, 'eu-west-1.password'), 'utf8')) === PASSWORDS.new).toBe(true)
   expect(await readFile(join(scratch, 'customerCA.crt'), 'utf8')).toBe(CA_CERTIFICATE)
 })
@@ -59,14 +59,14 @@ test.each([
   true,
   false,
 ])("with the image's set-up, both jobs work if cliConfigOption is %s", async (cliConfigOption) => {
-  await using site = await Site.open('cloudhsm-cli', {}, { cliConfigOption })
-  const env = await setUpLikeImage(site)
+  await using workspace = await Workspace.open('cloudhsm-cli', {}, { cliConfigOption })
+  const env = await setUpLikeImage(workspace)
 
-  expect((await site.run(ROTATE, env)).exitCode).toBe(0)
-  expect(await site.passwords()).toEqual({ hsms: ['new', 'new'], secrets: ['new', 'new'] })
+  expect((await workspace.run(ROTATE, env)).exitCode).toBe(0)
+  expect(await workspace.passwords()).toEqual({ hsms: ['new', 'new'], secrets: ['new', 'new'] })
   // A lost Region must not keep the other from being checked.
-  await site.fleet.fault('region-lost', '--region', 'us-east-1', '--fast')
-  const { stdout } = await site.run('check --json', { ...env, AWS_MAX_ATTEMPTS: '1' })
+  await workspace.fleet.fault('region-lost', '--region', 'us-east-1', '--fast')
+  const { stdout } = await workspace.run('check --json', { ...env, AWS_MAX_ATTEMPTS: '1' })
   expect(JSON.parse(stdout).families[0].regions).toMatchObject([
     { works: null },
     { works: true, keys: 0 },
@@ -74,20 +74,22 @@ test.each([
 })
 
 test('a job rotates on clusters that enforce mutual TLS, and its hooks get no variable with the key', async () => {
-  await using site = await Site.open('cloudhsm-cli', { 'after-change': '! env | grep -q PRIVATE' })
+  await using workspace = await Workspace.open('cloudhsm-cli', {
+    'after-change': '! env | grep -q PRIVATE',
+  })
   for (const region of ['us-east-1', 'eu-west-1'])
-    await site.fleet.fault('mtls', '--region', region)
+    await workspace.fleet.fault('mtls', '--region', region)
   const env = {
-    ...site.host(await setUpLikeImage(site)).env,
+    ...workspace.host(await setUpLikeImage(workspace)).env,
     NEW: PASSWORDS.new,
-    LOCKSTEP_SETTINGS: await site.read('lockstep.yaml'),
+    LOCKSTEP_SETTINGS: await workspace.read('lockstep.yaml'),
   }
   const line = 'entrypoint.sh lockstep rotate start --yes --new-password env:NEW'.split(' ')
   expect((await runJob(await newFolder(), line, env)).exitCode).toBe(3)
 
   const scratch = await newFolder()
   expect(await runJob(scratch, line, { ...env, ...CLIENT_TLS })).toMatchObject({ exitCode: 0 })
-  expect((await site.passwords()).hsms).toEqual(['new', 'new'])
+  expect((await workspace.passwords()).hsms).toEqual(['new', 'new'])
   expect((await stat(join(scratch, 'client.key'))).mode & 0o777).toBe(0o600)
 })
 
@@ -105,11 +107,11 @@ test.each([
 })
 
 test("the workflow's check of the image passes only if the utility reads descriptor 9", async () => {
-  await using site = await Site.open('cloudhsm-cli', {}, { cliConfigOption: false })
-  const host = site.host(await setUpLikeImage(site))
+  await using workspace = await Workspace.open('cloudhsm-cli', {}, { cliConfigOption: false })
+  const host = workspace.host(await setUpLikeImage(workspace))
   const args = [projectPath('.ci/expect-connection.mjs')]
   expect(await spawnProgram(process.execPath, args, host).ended).toMatchObject({ exitCode: 0 })
-  execFileSync('ln', ['-sf', 'host.cfg', 'cloudhsm-cli.cfg'], { cwd: site.fleet.dir })
+  execFileSync('ln', ['-sf', 'host.cfg', 'cloudhsm-cli.cfg'], { cwd: workspace.fleet.dir })
   expect(await spawnProgram(process.execPath, args, host).ended).toMatchObject({ exitCode: 1 })
 })
 
@@ -128,7 +130,7 @@ test('the build installs a tarball only if it has exactly one', async () => {
  * Does to the simulator's CloudHSM CLI what the Dockerfile does to AWS's, and returns its
  * variables.
  */
-async function setUpLikeImage({ fleet }: Site): Promise<Record<string, string>> {
+async function setUpLikeImage({ fleet }: Workspace): Promise<Record<string, string>> {
   function inSimulator(text: string): string {
     return text.replaceAll(/\/opt\/cloudhsm\/(bin|etc)/g, fleet.dir)
   }

@@ -15,8 +15,8 @@ import { listenOnLoopback } from '../../aws/stand-ins.js'
 import { testWith } from '../../harness/installed.js'
 import { callMoto, type Moto, startMoto } from '../../harness/moto.js'
 import { projectPath } from '../../harness/project.js'
-import { PASSWORDS, Site } from '../../harness/site.js'
 import { tempFolders } from '../../harness/temp-folder.js'
+import { PASSWORDS, Workspace } from '../../harness/workspace.js'
 import { allows } from './iam.js'
 import { readDeployFile, runJob, runTool } from './job.js'
 import {
@@ -70,7 +70,7 @@ testWith(
   'the example for ECS applies in two Regions, never drifts, and keeps the passwords if it is removed',
   async () => {
     moto = await startMoto()
-    await using site = await Site.open('cloudhsm-cli')
+    await using workspace = await Workspace.open('cloudhsm-cli')
     using clusters = await startClusterStandIn()
     const env = variablesFor(clusters.url)
     const deploy = await copyDeployFolder(await newFolder())
@@ -96,13 +96,13 @@ testWith(
     }
     const { command, environment } = containerOf(states[1] ?? {}, 'rotate')
     const job = await runJob(await newFolder(), ['entrypoint.sh', ...command], {
-      ...site.fleet.env,
+      ...workspace.fleet.env,
       AWS_ENDPOINT_URL_SECRETS_MANAGER: moto.endpoint,
       ...Object.fromEntries(environment.map(({ name, value }: Attributes) => [name, value])),
     })
     expect(job).toMatchObject({ exitCode: 0 })
     const password = await readPassword()
-    const { hsms } = await site.fleet.check('CU:app_crypto', password)
+    const { hsms } = await workspace.fleet.check('CU:app_crypto', password)
     expect(password === PASSWORDS.old).toBe(false)
     expect(hsms.map(({ match }) => match)).toEqual([true, true])
     await inEach('plan', '-detailed-exitcode')

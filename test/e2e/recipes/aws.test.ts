@@ -4,7 +4,7 @@ import { afterAll, expect } from '@jest/globals'
 import { blockOf, sectionOf, variationOf } from '../../docs/code-blocks.js'
 import { testWith } from '../../harness/installed.js'
 import { callMoto, type Moto, startMoto } from '../../harness/moto.js'
-import { PASSWORDS, ROTATE } from '../../harness/site.js'
+import { PASSWORDS, ROTATE } from '../../harness/workspace.js'
 import { EcsTasks } from './ecs-tasks.js'
 import { OLD_PIN, REGIONS, RecipeFixture, type RecipeRegion } from './fixture.js'
 
@@ -41,7 +41,7 @@ testWith(PROGRAMS, 'the recipe for ECS waits until hundreds of tasks have draine
   const { tasks } = await addEcs(fixture, { 'us-east-1': 250, 'eu-west-1': 2 })
   tasks['us-east-1'].waitsThatGiveUp = 1
   await fixture.run(ROTATE, 0)
-  expect((await fixture.site.passwords()).hsms).toEqual(['new', 'new'])
+  expect((await fixture.workspace.passwords()).hsms).toEqual(['new', 'new'])
   expect(await Promise.all(REGIONS.map(readCount))).toEqual([250, 2])
 })
 

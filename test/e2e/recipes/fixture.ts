@@ -12,7 +12,7 @@ import type { HookName } from '../../../src/family/settings/settings.js'
 import { readSecretValue } from '../../harness/read-secret.js'
 import { secretFinder } from '../../harness/secret-search.js'
 import { accessTo } from '../../harness/simulator.js'
-import { PASSWORDS, ROTATE, Site } from '../../harness/site.js'
+import { PASSWORDS, ROTATE, Workspace } from '../../harness/workspace.js'
 import { SignerApp } from './signer.js'
 
 /** The Regions in which the application runs, the source's first. */
@@ -42,16 +42,16 @@ export class RecipeFixture implements AsyncDisposable {
    * this function.
    */
   readPin = async (region: RecipeRegion): Promise<string> =>
-    String((await readSecretValue(this.site.fleet, region, SECRET))['pin'])
+    String((await readSecretValue(this.workspace.fleet, region, SECRET))['pin'])
   readonly #servers: Server[] = []
 
   private constructor(
-    readonly site: Site,
+    readonly workspace: Workspace,
     private readonly hooks: Record<HookName, string>,
   ) {
     this.signers = {
-      'us-east-1': new SignerApp(site.fleet, 'cluster-aaaaaaaaaaa'),
-      'eu-west-1': new SignerApp(site.fleet, 'cluster-bbbbbbbbbbb'),
+      'us-east-1': new SignerApp(workspace.fleet, 'cluster-aaaaaaaaaaa'),
+      'eu-west-1': new SignerApp(workspace.fleet, 'cluster-bbbbbbbbbbb'),
     }
   }
 
@@ -62,10 +62,10 @@ export class RecipeFixture implements AsyncDisposable {
    */
   static async open(recipe: string, settings: object = {}): Promise<RecipeFixture> {
     const family = { secret: undefined, ...parse(recipe), ...settings }
-    const fixture = new RecipeFixture(await Site.open('cloudhsm-cli', family), family)
+    const fixture = new RecipeFixture(await Workspace.open('cloudhsm-cli', family), family)
     await fixture.#addStandIns()
     for (const region of REGIONS) {
-      const client = new SecretsManagerClient(accessTo(fixture.site.fleet, region))
+      const client = new SecretsManagerClient(accessTo(fixture.workspace.fleet, region))
       const SecretString = JSON.stringify({ pin: OLD_PIN })
       await client.send(new CreateSecretCommand({ Name: SECRET, SecretString }))
     }
@@ -102,7 +102,7 @@ export class RecipeFixture implements AsyncDisposable {
     const signers = Object.values(this.signers)
     expect(signers.map(({ isLoggedIn }) => isLoggedIn)).toEqual([true, true])
     const rotation = await this.run(`${ROTATE} --current-password env:OLD`, 0)
-    expect((await this.site.passwords()).hsms).toEqual(['new', 'new'])
+    expect((await this.workspace.passwords()).hsms).toEqual(['new', 'new'])
     expect(signers).toMatchObject(Array(2).fill({ isLoggedIn: true, starts: 2 }))
 
     for (const signer of signers) signer.isBroken = true
@@ -146,17 +146,23 @@ export class RecipeFixture implements AsyncDisposable {
    * @returns null after success, and otherwise the exit code and the output
    */
   async runHook(name: HookName): Promise<string | null> {
-    const cwd = await mkdtemp(join(this.site.folder, 'container-'))
+    const cwd = await mkdtemp(join(this.workspace.folder, 'container-'))
     const region = 'us-east-1'
     const regions = { LOCKSTEP_REGION: region, AWS_REGION: region, AWS_DEFAULT_REGION: region }
-    const variables = { ...this.site.fleet.env, ...this.#env, ...regions, HOME: cwd, TMPDIR: cwd }
+    const variables = {
+      ...this.workspace.fleet.env,
+      ...this.#env,
+      ...regions,
+      HOME: cwd,
+      TMPDIR: cwd,
+    }
     const { error, output } = await runShell(this.hooks[name], { variables, cwd, output: 'both' })
     return error && `${error}: ${output}`
   }
 
   /** Runs lockstep, expects an exit code and no password in the output, and returns the output. */
   async run(line: string, expected: number): Promise<string> {
-    const { exitCode, stdout, stderr } = await this.site.run(line, this.#env)
+    const { exitCode, stdout, stderr } = await this.workspace.run(line, this.#env)
     const output = stderr + stdout
     expect(secretFinder(Object.values(PASSWORDS))(output).length).toBe(0)
     if (exitCode !== expected) throw new Error(`${line} exited with ${exitCode}:\n${output}`)
@@ -167,11 +173,11 @@ export class RecipeFixture implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const server of this.#servers) server.close().closeAllConnections()
     await Promise.all(Object.values(this.signers).map((signer) => signer.stop()))
-    await this.site[Symbol.asyncDispose]()
+    await this.workspace[Symbol.asyncDispose]()
   }
 
   get #bin(): string {
-    return join(this.site.folder, 'bin')
+    return join(this.workspace.folder, 'bin')
   }
 
   get #env(): Record<string, string> {

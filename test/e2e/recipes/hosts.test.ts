@@ -5,7 +5,7 @@ import { expect } from '@jest/globals'
 import { blockOf, variationOf } from '../../docs/code-blocks.js'
 import { testWith } from '../../harness/installed.js'
 import { claimAddress, startServer } from '../../harness/servers.js'
-import { PASSWORDS } from '../../harness/site.js'
+import { PASSWORDS } from '../../harness/workspace.js'
 import { OLD_PIN, REGIONS, RecipeFixture, type RecipeRegion } from './fixture.js'
 
 const ROOT_TOKEN = 'TEST-root-token'
@@ -14,7 +14,7 @@ const ENTRY = 'secret/data/hsm/payments'
 testWith('curl', 'the recipe for a file delivers the PIN, and the file stays private', async () => {
   await using fixture = await RecipeFixture.open(blockOf('systemd with a file', 'yaml'))
   function fileIn(region: RecipeRegion): string {
-    return join(fixture.site.folder, `signer.${region}.example.com/pin`)
+    return join(fixture.workspace.folder, `signer.${region}.example.com/pin`)
   }
   for (const region of REGIONS) {
     await mkdir(join(fileIn(region), '..'))
@@ -51,7 +51,7 @@ testWith(
  * Starts a dev server with the application's entry, and a role that the simulator's STS vouches
  * for.
  */
-async function startVault({ site }: RecipeFixture, address: string) {
+async function startVault({ workspace }: RecipeFixture, address: string) {
   const url = `http://${address}`
   const flags = ['-dev', '-dev-no-store-token', `-dev-root-token-id=${ROOT_TOKEN}`]
   const server = await startServer(
@@ -72,7 +72,7 @@ async function startVault({ site }: RecipeFixture, address: string) {
 
   try {
     await call('sys/auth/aws', { type: 'aws' })
-    await call('auth/aws/config/client', { sts_endpoint: site.fleet.ready.endpoint })
+    await call('auth/aws/config/client', { sts_endpoint: workspace.fleet.ready.endpoint })
     await call('sys/policies/acl/deliver', {
       policy: `path "${ENTRY}" { capabilities = ["patch"] }`,
     })

@@ -6,8 +6,8 @@ import { afterAll, expect } from '@jest/globals'
 import { parse, parseAllDocuments } from 'yaml'
 import { blockOf, variationOf } from '../../docs/code-blocks.js'
 import { testWith } from '../../harness/installed.js'
-import { ROTATE } from '../../harness/site.js'
 import { tempFolders } from '../../harness/temp-folder.js'
+import { ROTATE } from '../../harness/workspace.js'
 import { OLD_PIN, REGIONS, RecipeFixture, type RecipeRegion, SECRET } from './fixture.js'
 import { KubeApi, USER_TOKEN } from './kube-api.js'
 import { KubeCluster, prepareCluster } from './kube-cluster.js'
@@ -45,8 +45,8 @@ testWith(
         if (refreshes > 1) await clusters[region].writePin(await readOriginal(region))
       }
     }
-    await mkdir(join(fixture.site.folder, '.kube'))
-    await writeFile(join(fixture.site.folder, '.kube/config'), '# my own')
+    await mkdir(join(fixture.workspace.folder, '.kube'))
+    await writeFile(join(fixture.workspace.folder, '.kube/config'), '# my own')
 
     await fixture.run(ROTATE, 0)
     for (const region of REGIONS) {
@@ -54,8 +54,10 @@ testWith(
       expect(clusters[region].wasDown).toBe(false)
       expect(await clusters[region].readReplicas()).toBe(REPLICAS[region])
     }
-    expect(await fixture.site.read('.kube/config')).toBe('# my own')
-    expect(await readdir(fixture.site.folder)).not.toContainEqual(expect.stringMatching(/^tmp\./))
+    expect(await fixture.workspace.read('.kube/config')).toBe('# my own')
+    expect(await readdir(fixture.workspace.folder)).not.toContainEqual(
+      expect.stringMatching(/^tmp\./),
+    )
 
     fixture.signers['us-east-1'].isBroken = true
     expect(await fixture.run('repair --restart --yes', 4)).toContain(

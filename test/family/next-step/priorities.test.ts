@@ -2,12 +2,12 @@
 // problems. The test shows that the lesser one has a step of its own, and that the other displaces it.
 
 import { expect, test } from '@jest/globals'
-import { ExternalCommand } from '../../../src/core/errors/command.js'
-import type { RequiredChange, Step } from '../../../src/core/errors/step.js'
 import { Skip } from '../../../src/core/model/skip.js'
+import { ExternalCommand } from '../../../src/core/steps/command.js'
+import type { RequiredChange, Step } from '../../../src/core/steps/step.js'
 import type { RunFacts } from '../../../src/family/next-step/facts.js'
 import { nextStep } from '../../../src/family/next-step/next-step.js'
-import { readRegions } from '../../../src/family/regions/read-family.js'
+import { readRegionsWaitingForLost } from '../../../src/family/regions/read-family.js'
 import { commandsIn } from '../../assertions/screens.js'
 import { AP, EU, US, USER } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
@@ -27,7 +27,7 @@ interface Problem {
 
 const PROBLEMS = {
   'an unreachable Region': {
-    facts: { seen: new Map([[AP, { probe: 'unreachable' }]]) },
+    facts: { observations: new Map([[AP, { probe: 'unreachable' }]]) },
     command: /^lockstep dr failover payments .*--lost ap-southeast-2$/,
   },
   'a returned Region': { arrange: failOver, command: /^lockstep dr failback payments/ },
@@ -40,7 +40,7 @@ const PROBLEMS = {
   'an outage': { arrange: loseRegion, command: /^lockstep dr failback payments$/ },
   'missing keys': { facts: needing('keys'), command: /^lockstep keys sync payments$/ },
   'a paused rehearsal': {
-    facts: { toRepeat: { kind: 'rehearsal' } },
+    facts: { rerunAfterPause: { kind: 'rehearsal' } },
     command: /^lockstep repair payments --restart$/,
   },
   'an unfinished rotation': {
@@ -56,11 +56,14 @@ const PROBLEMS = {
     command: /^lockstep repair payments$/,
   },
   'a refused password': {
-    facts: { seen: new Map([[EU, { probe: 'refused' }]]) },
+    facts: { observations: new Map([[EU, { probe: 'refused' }]]) },
     command: /^lockstep repair payments$/,
   },
   'another finding': { facts: { otherRemedy: remedy('mend') }, command: /^mend$/ },
-  'a pause without a trace': { facts: { change: 'paused' }, command: /^lockstep check payments$/ },
+  'a pause without a trace': {
+    facts: { changeOutcome: 'paused' },
+    command: /^lockstep check payments$/,
+  },
   'outdated admins': {
     facts: needing('admin-rotation'),
     command: /^lockstep rotate admin payments$/,
@@ -118,7 +121,7 @@ test('a family without a problem has no next step', async () => {
 
 function firstCommand(world: World, facts?: RunFacts): Promise<string | undefined> {
   return world.run(async (family) => {
-    const regions = await readRegions(family, Skip.NOTHING)
+    const regions = await readRegionsWaitingForLost(family, Skip.NOTHING)
     return commandsIn(nextStep(family, regions, Skip.NOTHING, facts))[0]
   })
 }
@@ -138,7 +141,7 @@ function killRepair(world: World): Promise<unknown> {
 }
 
 function needing(needs: RequiredChange['needs']): RunFacts {
-  return { needs: [{ needs }] }
+  return { requiredChanges: [{ needs }] }
 }
 
 function remedy(command: 'unblock' | 'mend'): Step {

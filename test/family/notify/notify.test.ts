@@ -6,9 +6,9 @@ import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals'
 import { Outbox } from '../../../src/cli/outbox.js'
 import { TerminalIo } from '../../../src/cli/terminal/terminal-io.js'
 import { failureNotice } from '../../../src/cli/views/command-result.js'
-import { LockstepCommand } from '../../../src/core/errors/command.js'
 import { Message } from '../../../src/core/errors/errors.js'
 import { type Clock, systemClock } from '../../../src/core/io/clock.js'
+import { LockstepCommand } from '../../../src/core/steps/command.js'
 import { openFamily } from '../../../src/family/context/family.js'
 import { notify } from '../../../src/family/notify/notify.js'
 import type { FamilySettings } from '../../../src/family/settings/settings.js'
@@ -181,7 +181,7 @@ test.each([
 test('a job that was taken over is critical, unlike one that has lost a race', async () => {
   const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
   const family = openFamily(settings, new RecordingIo())
-  const notice = failureNotice(new LeaseLostError('IN_USE', 'taken over').withRemedy('Look.'))
+  const notice = failureNotice(new LeaseLostError('IN_USE', 'taken over').appendRemedy('Look.'))
   await notify(
     family,
     { command: 'rotate start', excluded: [], isWatched: false },

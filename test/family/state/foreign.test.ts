@@ -102,8 +102,8 @@ test('a failover only warns, and keeps the histories apart', async () => {
   expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US}`])
   expect((await failOver(world)).outcome).toBe('done')
   expect(world.events.filter(({ type }) => type === 'warning')).toHaveLength(1)
-  expect(world.works(EU)).toBe(true)
-  expect(world.works(AP)).toBe(true)
+  expect(world.acceptsPublished(EU)).toBe(true)
+  expect(world.acceptsPublished(AP)).toBe(true)
   expect(JSON.stringify(world.state(AP)?.decisions)).not.toContain('stranger')
   expect(world.state(EU)?.certificate).toBe(OTHER_CERTIFICATE)
 })
@@ -119,7 +119,7 @@ test('a foreign admin-state stops everything that reads it, except a failover', 
     expect((await errorOf(command())).message).toContain(FOREIGN)
   world.hsms.lock(USER, EU)
   await failOver(world)
-  expect(world.works(EU)).toBe(true)
+  expect(world.acceptsPublished(EU)).toBe(true)
 })
 
 test.each([

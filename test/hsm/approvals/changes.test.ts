@@ -35,7 +35,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test('a rotation asks as often as its plan says, and a rollback is signed too', async () => {
     const world = new World({ ...SIGNED, utility, users: [USER, INACTIVE] })
     await world.change('rotate')
-    expect([US, EU, AP].filter((region) => world.works(region))).toEqual([US, EU, AP])
+    expect([US, EU, AP].filter((region) => world.acceptsPublished(region))).toEqual([US, EU, AP])
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
     expect(describeNotes(world.plans[0]?.notes ?? []).at(-1)).toContain(
       ` ${tokenCount(world)} changes`,
@@ -49,7 +49,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const world = await rotatedWorld({ ...SIGNED, utility })
     world.hsms.deleteUser(USER, EU)
     await world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
-    expect(world.works(EU)).toBe(true)
+    expect(world.acceptsPublished(EU)).toBe(true)
   })
 
   test('the admins are rotated with signatures, as often as the plan says', async () => {
@@ -99,7 +99,7 @@ test("applications run again with their old password if approvers don't sign", a
   const { error, undone } = await world.change('rotate')
   expect(error?.code).toBe('APPROVAL_NEEDED')
   expect(undone).toEqual([US])
-  expect(world.works(US)).toBe(true)
+  expect(world.acceptsPublished(US)).toBe(true)
   expect(world.applications.running.has(US)).toBe(true)
 })
 
@@ -145,7 +145,7 @@ describe('while approvers are slow', () => {
     world.signingMs = () => (tokenCount(world) < 3 ? 11 : 9) * MINUTE
     expect((await world.change('rotate')).outcome).toBe('done')
     expect(tokenCount(world)).toBe(3)
-    expect(world.works(US)).toBe(true)
+    expect(world.acceptsPublished(US)).toBe(true)
   })
 
   test('the change pauses after 30 minutes, with no command in flight', async () => {

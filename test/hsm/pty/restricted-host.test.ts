@@ -18,6 +18,6 @@ test('a host without terminals is refused before a session begins', async () => 
 })
 
 test('a host without a temporary folder is refused before a session begins', async () => {
-  const { SessionFolder } = await import('../../../src/hsm/driver/session-folder.js')
+  const { SessionFolder } = await import('../../../src/hsm/common/session-folder.js')
   expect(await errorOf(() => new SessionFolder())).toMatchObject({ code: 'FILE_UNUSABLE' })
 })

@@ -91,7 +91,7 @@ describe('the undo', () => {
     const { error, undone } = await world.change('rotate')
     expect(error?.code).toBe('LOGIN_REFUSED')
     expect(undone).toEqual([US])
-    expect(world.works(US)).toBe(true)
+    expect(world.acceptsPublished(US)).toBe(true)
     expect(world.cloud.versionsOf(US, world.secretOf())).toHaveLength(1)
   })
 
@@ -119,7 +119,7 @@ describe('the undo', () => {
     world.applications.startStray(world.hsms.in(US)[1]?.hsmId ?? '', world.published(US))
     expect((await world.change('rotate')).undone).toEqual([US])
     expect(world.hsms.accept(USER, MANUAL_PASSWORD)).toBe(true)
-    expect(world.works(US)).toBe(true)
+    expect(world.acceptsPublished(US)).toBe(true)
   })
 
   test('if an undo fails, the Region stays stopped, and its state claims no password', async () => {
@@ -329,7 +329,7 @@ describe('a signal', () => {
       world.calls.at({}, fault, nth)
       const { end } = await world.startChange('rotate').stopped()
       const stopped = [US, EU].filter(
-        (region) => !world.runs(region) || world.state(region)?.changing?.stopped,
+        (region) => !world.applicationsWork(region) || world.state(region)?.changing?.stopped,
       )
       expect({ nth, stopped }).toEqual({ nth, stopped: [] })
       if (end && 'error' in end) expect(end.error).toMatchObject({ code: 'INTERRUPTED' })
@@ -365,7 +365,7 @@ describe('a signal', () => {
     })
     const { error } = await world.change('rotate')
     expect(error?.code).toBe('INTERRUPTED')
-    expect(world.runs(US)).toBe(true)
+    expect(world.applicationsWork(US)).toBe(true)
   })
 
   test('it ends the bake time, which the next run repeats', async () => {
@@ -402,7 +402,7 @@ test("applications that have started aren't called stopped, although the state c
 })
 
 function runningRegions(world: World): string[] {
-  return ALL.filter((region) => world.runs(region))
+  return ALL.filter((region) => world.applicationsWork(region))
 }
 
 function cutOffSecondHsm(world: World): void {

@@ -25,7 +25,7 @@ describe('a fault of AWS', () => {
       world.calls.at({}, () => world.cloud.disturb([US, EU], kind, 4 * MINUTE), nth)
       await world.startChange('rotate').stopped()
       const stopped = [US, EU].filter(
-        (region) => !world.runs(region) || world.state(region)?.changing?.stopped,
+        (region) => !world.applicationsWork(region) || world.state(region)?.changing?.stopped,
       )
       expect({ nth, stopped }).toEqual({ nth, stopped: [] })
     })
@@ -66,7 +66,7 @@ describe('a fault of AWS', () => {
       world.calls.at({ name: 'DescribeClusters' }, 'drop-before', 'always'),
     )
     expect((await world.change('rotate')).undone).toEqual([US])
-    expect(world.runs(US)).toBe(true)
+    expect(world.applicationsWork(US)).toBe(true)
     expect(world.time.now() - BEGINNING).toBeLessThan(MINUTE)
   })
 
@@ -79,7 +79,7 @@ describe('a fault of AWS', () => {
       ),
     )
     expect((await world.change('rotate')).outcome).toBe('done')
-    expect(world.runs(US)).toBe(true)
+    expect(world.applicationsWork(US)).toBe(true)
   })
 
   test("a put that is repeated doesn't overwrite another run's rollback", async () => {
@@ -95,7 +95,7 @@ describe('a fault of AWS', () => {
     removeFault()
     expect((await errorOf(rotation.result())).code).toBe('IN_USE')
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
-    expect(world.works(US)).toBe(true)
+    expect(world.acceptsPublished(US)).toBe(true)
   })
 
   test('a rollback waits for a put that got no answer, although its repetition has succeeded', async () => {
@@ -105,7 +105,7 @@ describe('a fault of AWS', () => {
     expect((await world.change('rotate')).outcome).toBe('done')
     await world.change('rollback')
     await world.time.pass(MINUTE)
-    expect(world.works(US)).toBe(true)
+    expect(world.acceptsPublished(US)).toBe(true)
   })
 })
 
@@ -119,7 +119,7 @@ test.each(
     }
     world.calls.at({}, cutOff, nth)
     await world.startChange('rotate').stopped()
-    const running = [US, EU].filter((region) => world.runs(region))
+    const running = [US, EU].filter((region) => world.applicationsWork(region))
     expect({ nth, running }).toEqual({ nth, running: [US, EU] })
   })
 })
@@ -130,7 +130,7 @@ describe('an after-change that fails', () => {
     world.calls.latencyMs = (call) => (isHook(call) && call.region === EU ? 6 * MINUTE : 50)
     for (const nth of [1, 2]) world.calls.at({ name: 'after-change', region: US }, 'partial', nth)
     expect((await world.change('rotate')).outcome).toBe('done')
-    expect(world.runs(US)).toBe(true)
+    expect(world.applicationsWork(US)).toBe(true)
     expect(afterChangeRegions(world)).toEqual([US, EU, US, US])
   })
 
@@ -178,7 +178,7 @@ test('a failover repairs a Region although its before-change fails', async () =>
     failOverOne(family, { lost: [US], confirm: world.confirm }),
   )
   expect(outcome).toBe('done')
-  expect(world.runs(EU)).toBe(true)
+  expect(world.applicationsWork(EU)).toBe(true)
 })
 
 describe('a Region whose password the state lacks', () => {
@@ -186,7 +186,7 @@ describe('a Region whose password the state lacks', () => {
     const world = withEuPassword(new World(HOOKS))
     world.applications.startStray(EU, world.published(EU))
     expect((await world.change('rotate')).undone).toEqual([EU])
-    expect(world.runs(EU)).toBe(true)
+    expect(world.applicationsWork(EU)).toBe(true)
     expect(world.hsms.accept(USER, EU_PASSWORD, EU)).toBe(true)
   })
 
@@ -194,7 +194,7 @@ describe('a Region whose password the state lacks', () => {
     const world = withEuPassword(await rotatedWorld(HOOKS))
     world.calls.at({ name: 'before-change', region: EU }, 'partial')
     expect(await world.change('rotate')).toMatchObject({ undone: [EU], working: [US, EU] })
-    expect(world.runs(EU)).toBe(true)
+    expect(world.applicationsWork(EU)).toBe(true)
     expect(world.hsms.accept(USER, EU_PASSWORD, EU)).toBe(true)
     expect((await errorOf(world.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
   })

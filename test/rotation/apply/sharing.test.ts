@@ -66,7 +66,7 @@ test('a rotation away from a locked user goes on, and its step brings the keys b
   const { outcome, working, next } = await world.change('rotate')
   expect(outcome).toBe('partial')
   expect(working).toEqual([US])
-  expect(world.runs(EU)).toBe(true)
+  expect(world.applicationsWork(EU)).toBe(true)
   expect(commandsIn(next)).toEqual(['lockstep rotate start payments'])
   expect((await world.change('rotate')).outcome).toBe('done')
   expect(hiddenKeys(world)).toEqual([])

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { Skip } from '../../../src/core/model/skip.js'
 import { UTILITIES } from '../../../src/core/model/utility.js'
 import { sha256Hex } from '../../../src/core/sha256.js'
-import { readRegions } from '../../../src/family/regions/read-family.js'
+import { readRegionsWaitingForLost } from '../../../src/family/regions/read-family.js'
 import { readableRegions } from '../../../src/family/regions/region.js'
 import { Leases } from '../../../src/rotation/apply/leases.js'
 import { Retries } from '../../../src/rotation/apply/retries.js'
@@ -33,7 +33,9 @@ test.each(
     await frozen.resume().stopped()
     await world.time.pass(RESPONSE_TIMEOUT_MS)
 
-    const works = [US, EU].map((region) => world.works(region) && world.runs(region))
+    const works = [US, EU].map(
+      (region) => world.acceptsPublished(region) && world.applicationsWork(region),
+    )
     expect({ nth, outcome, works }).toEqual({ nth, outcome: 'done', works: [true, true] })
     if (!hasRead) return
     const changes = world.calls.all.filter((call) => isHook(call) || HSM_WRITES.includes(call.name))
@@ -63,7 +65,7 @@ test("a lease isn't trusted if its confirmation has grown old while another Regi
   const world = await rotatedWorld(TWO_REGIONS)
   const frozen = world.start(async (family) => {
     const leases = new Leases(family, RESPONSE_TIMEOUT_MS, new Retries(family))
-    await leases.take(readableRegions(await readRegions(family, Skip.NOTHING)))
+    await leases.take(readableRegions(await readRegionsWaitingForLost(family, Skip.NOTHING)))
     await family.clock.wait(LONGER_THAN_TRUSTED_MS)
     // The source's Region answers first, and the run freezes until it has the clone's answer.
     world.calls.latencyMs = ({ region }) => (region === US ? 10 : 50)

@@ -285,7 +285,7 @@ describe('after the admins were rotated', () => {
     world.setLost(EU)
     world.hsms.add(C)
     await world.run((family) => failOverOne(family, { lost: [US, EU], confirm: world.confirm }))
-    expect(world.works(AP)).toBe(true)
+    expect(world.acceptsPublished(AP)).toBe(true)
     expect(await checkForFindings(world, [US, EU])).toContain('note BEHIND')
     expect(failedLogins(world)).toBe(0)
   })

@@ -76,7 +76,7 @@ export class ClusterConnection {
       throw new CommandFailedError(CLI_TEXTS.keyNotAvailable)
   }
 
-  /** Sends to every HSM at once. A lost connection or a timeout becomes a refusal. */
+  /** Sends to every HSM in parallel. A lost connection or a timeout becomes a refusal. */
   send<T = object>(request: HsmRequest): Promise<HsmReply<T>[]> {
     return Promise.all(this.hsms.map((hsm) => this.#sendTo<T>(hsm, request)))
   }
@@ -107,7 +107,7 @@ export class ClusterConnection {
   }
 
   /**
-   * Logs in to every HSM at once. Assumed: if one rejects the login, the others log out.
+   * Logs in to every HSM in parallel. Assumed: if one rejects the login, the others log out.
    * @throws {CommandFailedError} if the login is refused, or a user is logged in already
    */
   async logIn({ password, role, username: name, signatures }: CliCredentials): Promise<void> {

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
-import { ADMINS_KIND } from '../../src/rotation/kinds/admins.js'
-import { rehearsalKind, repairKind } from '../../src/rotation/kinds/repair.js'
-import { chooseDowntime } from '../../src/rotation/model/downtime.js'
+import { ADMINS_KIND } from '../../../src/rotation/kinds/admins.js'
+import { rehearsalKind, repairKind } from '../../../src/rotation/kinds/repair.js'
+import { chooseDowntime } from '../../../src/rotation/model/downtime.js'
 
 const KINDS = { repair: repairKind(), rehearsal: rehearsalKind(), admins: ADMINS_KIND }
 

@@ -111,7 +111,7 @@ export function explainFailedStart(
     const fault = findCertificateFault(entry, cluster, Date.now())
     if (fault === null) continue
     const message = fault.text.withDetails(...error.text.details)
-    return new LockstepError(fault.code, message, fault.remedy).withRemedy(error.remedy)
+    return new LockstepError(fault.code, message, fault.remedy).appendRemedy(error.remedy)
   }
   return error
 }

@@ -16,8 +16,8 @@ export function requireActive(cluster: Cluster, skip: Skip, remedy?: string): vo
     // A cluster's last HSM can't be skipped.
     const canSkip = remedy === undefined && activeHsms(cluster, skip).length > 0
     throw inactiveHsmError(cluster, hsm)
-      .withRemedy(waitAdvice)
-      .withRemedy(canSkip ? `Until then, you can leave it out with --skip ${hsm.hsmId}.` : null)
+      .appendRemedy(waitAdvice)
+      .appendRemedy(canSkip ? `Until then, you can leave it out with --skip ${hsm.hsmId}.` : null)
   }
   const skipsHsm = hsms.some(({ hsmId }) => skip.hsms.includes(hsmId))
   if (state === 'ACTIVE' || (state === 'DEGRADED' && skipsHsm)) return
@@ -35,8 +35,8 @@ export function inactiveHsms(cluster: Cluster, skip: Skip): Hsm[] {
 }
 
 /**
- * Returns the error for one of `inactiveHsms`. Waiting doesn't help a DEGRADED HSM: in a real
- * answer, AWS's message says to delete it.
+ * Returns the error for one of `inactiveHsms`. Waiting doesn't help a DEGRADED HSM: AWS's status
+ * message for such an HSM says to delete it.
  */
 export function inactiveHsmError({ region }: Cluster, hsm: Hsm): LockstepError {
   const remedy =

@@ -115,7 +115,7 @@ export class Dialog<Name extends string> {
   read<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
     const { signal } = this.options
     const abort = () => this.#interrupt(this.#interruptedFailure())
-    return this.run(targets, () => {
+    return this.runExclusive(targets, () => {
       if (signal.aborted) throw this.#interruptedFailure()
       signal.addEventListener('abort', abort)
       return this.retry(work).finally(() => signal.removeEventListener('abort', abort))
@@ -126,13 +126,13 @@ export class Dialog<Name extends string> {
    * Runs a login or a write, and retries it while it's refused as `busy`, unless `mayRepeat` is
    * false. After the abort signal, no new command starts. A command that was already sent may
    * finish, unless the utility goes silent.
-   * @param confirm throws unless every HSM of a target answers. It's called if the command didn't
+   * @param ping throws unless every HSM of a target answers. It's called if the command didn't
    *   succeed.
    */
-  async execute(
+  async runLoginOrWrite(
     targets: readonly Target[],
     work: () => Promise<UtilityResult>,
-    confirm: (target: Target) => Promise<unknown>,
+    ping: (target: Target) => Promise<unknown>,
     mayRepeat = true,
   ): Promise<UtilityResult> {
     const { signal } = this.options
@@ -140,12 +140,12 @@ export class Dialog<Name extends string> {
     const attempt = async () => {
       if (signal.aborted) throw this.#interruptedFailure()
       const result = await work()
-      // With a single HSM, "busy" already shows that the HSM answers, so `confirm` isn't needed.
+      // With a single HSM, "busy" already shows that the HSM answers, so `ping` isn't needed.
       if (result.kind === 'done' || (isOneHsm && isBusyResult(result))) return result
-      for (const target of targets) await this.retry(() => confirm(target))
+      for (const target of targets) await this.retry(() => ping(target))
       return result
     }
-    const result = await this.run(
+    const result = await this.runExclusive(
       targets,
       mayRepeat ? () => this.retry(attempt, isBusyResult) : attempt,
     )
@@ -153,7 +153,7 @@ export class Dialog<Name extends string> {
   }
 
   /** Runs `work` once all earlier work has finished. If `work` throws, the session is broken. */
-  run<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
+  runExclusive<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
     return this.#enqueue(async () => {
       this.#targets = targets
       try {
@@ -184,7 +184,7 @@ export class Dialog<Name extends string> {
   }
 
   /** Types a line, and waits for one of these prompts. */
-  async enter(input: TerminalInput, prompts: readonly Name[]): Promise<Reply<Name>> {
+  async typeLine(input: TerminalInput, prompts: readonly Name[]): Promise<Reply<Name>> {
     this.#requireOpen()
     this.driver.send(input)
     return this.#waitForPrompt(prompts, this.options.responseMs)
@@ -194,7 +194,7 @@ export class Dialog<Name extends string> {
    * Types a command and answers its questions. Returns the last reply and the number of questions
    * answered, which is lower than expected if the command ended early.
    */
-  async send(
+  async sendCommand(
     command: DialogCommand<Name>,
   ): Promise<{ readonly reply: Reply<Name>; readonly answered: number }> {
     const { questions, ends } = command
@@ -203,7 +203,7 @@ export class Dialog<Name extends string> {
       if (answer instanceof Secret) requireOneLine(answer.reveal())
     let input: TerminalInput = { line: command.line }
     for (const [answered, { prompts, answer }] of questions.entries()) {
-      const reply = await this.enter(input, [...prompts, ...ends])
+      const reply = await this.typeLine(input, [...prompts, ...ends])
       if (ends.includes(reply.prompt)) return { reply, answered }
       if (answer instanceof Secret) input = { line: answer.reveal(), hidden: true }
       else input = { line: typeof answer === 'string' ? answer : await answer() }
@@ -213,7 +213,7 @@ export class Dialog<Name extends string> {
     // Don't await anything between `beforeSend` and typing. For a write, `beforeSend` confirms the
     // leases. If the process were suspended after that, another run could take over first.
     await command.beforeSend()
-    return { reply: await this.enter(input, ends), answered: questions.length }
+    return { reply: await this.typeLine(input, ends), answered: questions.length }
   }
 
   /**
@@ -277,10 +277,10 @@ export class Dialog<Name extends string> {
       return awaitedTargets.length > 0 ? awaitedTargets : this.#targets
     }
     let endSilence = () => {}
-    const call = (leftMs: number) => {
+    const onSilence = (leftMs: number) => {
       endSilence = this.#beginSilence(suspects(), leftMs)
     }
-    const notice = { afterMs: Math.min(SILENT_AFTER_MS, silenceMs / 3), call }
+    const notice = { afterMs: Math.min(SILENT_AFTER_MS, silenceMs / 3), onSilence }
     // The limit for the whole reply: one timeout for each target, plus one more for a utility that
     // keeps printing while it retries.
     const replyMs = silenceMs * (this.#targets.length + 1)

@@ -53,7 +53,7 @@ function withTempFolderError<T>(write: () => T): T {
   try {
     return write()
   } catch (error) {
-    throw fileError(error, 'write temporary files in', tmpdir()).withRemedy(
+    throw fileError(error, 'write temporary files in', tmpdir()).appendRemedy(
       'Set TMPDIR to a writable folder.',
     )
   }

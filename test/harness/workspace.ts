@@ -14,7 +14,7 @@ import { readSecretValue } from './read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from './simulator.js'
 
 /**
- * The passwords of a `Site`. They are made for finding leaks: no eight characters of them occur in
+ * The passwords of a `Workspace`. They are made for finding leaks: no eight characters of them occur in
  * other text, and each has characters that some encodings escape.
  */
 export const PASSWORDS = {
@@ -37,7 +37,7 @@ const REGIONS = ['us-east-1', 'eu-west-1']
 const SECRET = 'hsm/payments'
 
 /** A host with a lockstep.yaml, and a simulator of two clones with one HSM each. */
-export class Site implements AsyncDisposable {
+export class Workspace implements AsyncDisposable {
   /** The program's working, home and temporary folder, which is inside the simulator's. */
   readonly folder: string
   readonly #runs: RunningProgram[] = []
@@ -54,8 +54,8 @@ export class Site implements AsyncDisposable {
     utility: UtilityName,
     settings: object = {},
     switches: object = {},
-  ): Promise<Site> {
-    const site = new Site(await simulate({ ...fleetFor(utility), behaviour: switches }))
+  ): Promise<Workspace> {
+    const workspace = new Workspace(await simulate({ ...fleetFor(utility), behaviour: switches }))
     const payments = {
       source: 'us-east-1/cluster-aaaaaaaaaaa',
       destinations: ['eu-west-1/cluster-bbbbbbbbbbb'],
@@ -71,10 +71,10 @@ export class Site implements AsyncDisposable {
       '../new.input': PASSWORDS.new,
       '../state-key.input': await generateX25519Identity(),
     }
-    await mkdir(site.folder, { mode: 0o700 })
+    await mkdir(workspace.folder, { mode: 0o700 })
     for (const [name, text] of Object.entries(files))
-      await writeFile(join(site.folder, name), text, { mode: 0o600 })
-    return site
+      await writeFile(join(workspace.folder, name), text, { mode: 0o600 })
+    return workspace
   }
 
   /** Returns the folder and the variables that a command has here, with `env` added. */

@@ -36,7 +36,7 @@ test("a command that can't skip an HSM that is down says to wait, and doesn't na
   const world = await rotatedWorld({ hooks: true })
   world.hsms.setReachable(world.hsms.in(US)[1]?.hsmId ?? '', false)
   const run = world.run((family) => {
-    family.io.rerun = () => ({ type: 'rejected' })
+    family.io.rerun = () => ({ type: 'flag-not-allowed' })
     return change(family, 'rotate', { confirm: world.confirm })
   })
   expect(commandsIn((await errorOf(run)).remedy)).toEqual([])

@@ -4,17 +4,14 @@ import type { Block } from '../../../src/cli/render/blocks.js'
 import { renderResults } from '../../../src/cli/views/command-result.js'
 import { failbackView } from '../../../src/cli/views/failover.js'
 import { renderIncidentPage } from '../../../src/cli/views/incident-page.js'
-import { NO_GLOBAL_FLAGS } from '../../../src/core/errors/global-flags.js'
 import { isoTime } from '../../../src/core/io/clock.js'
+import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
 import { VERSION } from '../../../src/core/version.js'
 import type { FailbackResult } from '../../../src/dr/failback/failback.js'
 import { identifyCaller, recordRun, runsOf } from '../../../src/dr/record/record.js'
 import { parseRecord, type RunRecord } from '../../../src/dr/record/record-schema.js'
 import type { RecoveryResult } from '../../../src/dr/recovery.js'
 import { expectScreen } from '../../assertions/screens.js'
-import { skipping } from '../../harness/skip.js'
-import { AP, C, US } from '../../world/layout.js'
-import { rotatedWorld } from '../../world/world.js'
 import {
   COLD,
   failBackToSource,
@@ -22,7 +19,10 @@ import {
   MINUTE,
   screenOfFailover,
   TWO_BY_TWO,
-} from '../outage-steps.js'
+} from '../../dr/outage-steps.js'
+import { skipping } from '../../harness/skip.js'
+import { AP, C, US } from '../../world/layout.js'
+import { rotatedWorld } from '../../world/world.js'
 
 function screenOfFailback(result: FailbackResult): Block[] {
   return renderResults([result], failbackView())
