@@ -170,9 +170,7 @@ export class FamilyFailover {
   async finishStart(): Promise<void> {
     const { family, request } = this
     const startResults = await this.#pendingStarts
-    const mayStopWorking = this.checked.some(
-      (health) => works(health) && this.#isStarting(health) && health.clusters?.length !== 1,
-    )
+    const working = this.checked.filter((health) => works(health) && this.#isStarting(health))
     // An earlier login says nothing about the new HSMs, and a signal may prevent another one.
     if (startResults.some(({ hasSent }) => hasSent))
       this.checked = this.checked.map((health) =>
@@ -198,9 +196,7 @@ export class FamilyFailover {
       const kind = failoverKind(readyRegions.map(({ name }) => name))
       const skip = Skip.combine([this.#skipAllExcept(readyRegions), skipLateHsms])
       const plan = planChange(family, kind, { ...request, skip })
-      this.#addRepair(
-        await catchExpected(plan.then((change) => applyAfterStart(change, mayStopWorking))),
-      )
+      this.#addRepair(await catchExpected(plan.then((change) => applyAfterStart(change, working))))
       created.push(...listingsOfCreatedUsers(await catchExpected(plan)))
     }
     await this.#checkAgain(startingRegions, Skip.combine([this.skip, skipLateHsms]), created)
@@ -308,8 +304,14 @@ function works(health: TimedRegionHealth): boolean {
  *
  * A failover gets here even if another run has taken over while it waited for its HSMs. With
  * `--yes`, it then takes over in turn, so only one failover should run at a time.
+ * @param working the started Regions that worked before the start
  */
-function applyAfterStart(plan: PlannedChange, mayStopWorking: boolean): Promise<ChangeResult> {
-  const isConfirmed = !mayStopWorking && !exceedsStartConsent(plan.summary)
+function applyAfterStart(
+  plan: PlannedChange,
+  working: readonly TimedRegionHealth[],
+): Promise<ChangeResult> {
+  const hasOtherCluster = working.some(({ clusters }) => clusters?.length !== 1)
+  const names = working.map(({ name }) => name)
+  const isConfirmed = !hasOtherCluster && !exceedsStartConsent(plan.summary, names)
   return confirmAndApply(plan, { isConfirmed })
 }

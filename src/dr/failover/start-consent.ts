@@ -1,3 +1,4 @@
+import type { RegionName } from '../../core/ids.js'
 import type { PlanSummary } from '../../rotation/model/change.js'
 import type { PlanNote } from '../../rotation/model/plan-note.js'
 
@@ -8,22 +9,29 @@ type PlanEffects = Pick<PlanSummary, 'notes' | 'takesOver' | 'stages'>
  * Tells whether the plan that follows a cold start has a cost or risk beyond setting the password,
  * which is all that the person has agreed to. A note that only informs doesn't count: the question
  * would come about 15 minutes into the start, and keep the Region down until somebody sees it.
+ * @param working the Regions that worked before the start, whose applications may be running
  */
-export function exceedsStartConsent(plan: PlanEffects): boolean {
-  return plan.takesOver.length > 0 || plan.notes.some((note) => namesCostOrRisk(note, plan))
+export function exceedsStartConsent(plan: PlanEffects, working: readonly RegionName[]): boolean {
+  return (
+    plan.takesOver.length > 0 ||
+    plan.stages.flat().some(({ region, stops }) => stops && working.includes(region)) ||
+    plan.notes.some((note) => namesCostOrRisk(note, plan))
+  )
 }
 
 function namesCostOrRisk(note: PlanNote, { stages }: PlanEffects): boolean {
   switch (note.type) {
+    // Either can leave applications with a user who lacks their keys.
     case 'missing-user':
-    case 'skipped-hsm':
-    case 'needs-signatures':
+    case 'switches-user':
       return true
     // The replicas change only if a secret is written. Usually it has the password already.
     case 'outside-replicas':
       return stages.flat().some(({ publishes }) => publishes.length > 0)
-    // The start's plan has said to keep these applications stopped, so a switch interrupts nothing.
-    case 'switches-user':
+    // A late HSM is no reason to keep the password from the others, and the result names it. The
+    // signers are asked for themselves.
+    case 'skipped-hsm':
+    case 'needs-signatures':
       return false
     // A failover has none of these. They're listed so that a new note needs a decision here.
     case 'current-password-unknown':

@@ -136,11 +136,11 @@ describe('dr failover --start', () => {
     )
   })
 
-  test("goes on without an HSM that isn't ACTIVE in 30 minutes", async () => {
+  test("goes on without an HSM that isn't ACTIVE in 30 minutes, after one question", async () => {
     const world = await rotatedWorld(COLD)
     const slowDown = () => Object.assign(world.cloud, { provisionMs: 40 * MINUTE })
     world.calls.at({ name: 'CreateHsm' }, slowDown, 2)
-    const { outcome, regions } = await startFailover(world).result()
+    const { outcome, regions } = await startFailover(world, { confirm: confirmOnlyStarts }).result()
     expect(outcome).toBe('partial')
     expect(regions[0]?.works).toBe(true)
     expect(world.hsms.in(B).map(({ state }) => state)).toEqual(['ACTIVE', 'CREATE_IN_PROGRESS'])
@@ -201,6 +201,30 @@ describe('dr failover --start', () => {
     await startFailover(world, { confirm: confirmOnlyStarts }).result()
     expect(world.hsms.in(B).length).toBe(2)
     expect(world.hooks).toEqual([])
+  })
+
+  test.each([
+    ['stops', false],
+    ['switches', true],
+  ])("asks again before it %s applications that work with the backup's password", async (_, alternate) => {
+    const world = await rotatedWorld({ ...COLD, hooks: true, alternate })
+    world.overwriteSecret(EU, FIRST_PASSWORD)
+    world.hsms.add(B)
+    world.applications.start(EU, world.published(EU))
+    await startFailover(world, { confirm: confirmOnlyStarts }).result()
+    expect(world.hsms.in(B)).toHaveLength(2)
+    expect(world.hooks).toEqual([])
+    expect(world.applicationsWork(EU)).toBe(true)
+  })
+
+  test('asks only once to replace the second HSM of a cluster that works', async () => {
+    const world = await rotatedWorld({ ...COLD, hooks: true })
+    await startFailover(world).result()
+    world.hsms.remove(world.hsms.in(B)[1]?.hsmId ?? '')
+    expect(world.hsms.in(B)).toHaveLength(1)
+    const { outcome } = await startFailover(world, { confirm: confirmOnlyStarts }).result()
+    expect(outcome).toBe('done')
+    expect(world.hsms.in(B)).toHaveLength(2)
   })
 
   test('names the repair if lockstep has no password to set', async () => {

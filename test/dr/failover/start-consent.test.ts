@@ -28,7 +28,7 @@ const CHANGE = {
 test.each([
   { what: 'no note', notes: [], asks: false },
   { what: 'replicas of an unchanged secret', notes: [REPLICAS], asks: false },
-  { what: 'a switch of users', notes: [SWITCH], publishes: ['app'], asks: false },
+  { what: 'a switch of users', notes: [SWITCH], publishes: ['app'], asks: true },
   {
     what: 'replicas of a secret that it writes',
     notes: [REPLICAS],
@@ -36,11 +36,13 @@ test.each([
     asks: true,
   },
   { what: 'a missing user', notes: [MISSING], asks: true },
-  { what: 'a skipped HSM, after a harmless note', notes: [SWITCH, SKIPPED], asks: true },
-  { what: 'signatures', notes: [SIGNATURES], asks: true },
+  { what: 'a skipped HSM', notes: [SKIPPED], asks: false },
+  { what: 'a missing user, after a harmless note', notes: [SKIPPED, MISSING], asks: true },
+  { what: 'a stop of a Region that worked', notes: [], working: [EU], asks: true },
+  { what: 'signatures', notes: [SIGNATURES], asks: false },
   { what: 'a takeover', notes: [], takesOver: ['another run'], asks: true },
 ])('a cold start whose plan has $what asks again: $asks', (row) => {
-  const { notes, publishes = [], takesOver = [], asks } = row
+  const { notes, publishes = [], takesOver = [], working = [], asks } = row
   const stages = [[{ ...CHANGE, publishes }]]
-  expect(exceedsStartConsent({ notes, takesOver, stages })).toBe(asks)
+  expect(exceedsStartConsent({ notes, takesOver, stages }, working)).toBe(asks)
 })
