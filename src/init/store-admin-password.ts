@@ -13,7 +13,7 @@ import { Secret } from '../core/text/secret.js'
 import { AdminPasswords } from '../family/context/admin-passwords.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { logInAdmin } from '../family/logins/admin-login.js'
-import { adminScopeOf } from '../family/logins/admin-scope.js'
+import { type AdminScope, adminScopeOf } from '../family/logins/admin-scope.js'
 import { activeClusters } from '../family/regions/targets.js'
 import { PROMPT_SOURCE, parseSecretSource } from '../family/settings/password-source.js'
 import {
@@ -107,7 +107,11 @@ async function askAndVerify(
     aws,
     mayBeEmpty: true,
   })
-  const scope = { ...adminScopeOf(family, prompted), adminPasswords, admins: null }
+  const scope: AdminScope = {
+    ...adminScopeOf(family, prompted),
+    adminPasswords,
+    adminContext: null,
+  }
 
   return withReprompt(io, async (typo) => {
     if (typo) adminPasswords.forget()
