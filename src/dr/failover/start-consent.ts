@@ -28,9 +28,10 @@ function namesCostOrRisk(note: PlanNote, { stages }: PlanEffects): boolean {
     // The replicas change only if a secret is written. Usually it has the password already.
     case 'outside-replicas':
       return stages.flat().some(({ publishes }) => publishes.length > 0)
-    // A late HSM is no reason to keep the password from the others, and the result names it. The
-    // signers are asked for themselves.
+    // An HSM that is late may join with the backup's password, after applications have started.
     case 'skipped-hsm':
+      return true
+    // Each signer approves the request separately, so another question would add nothing.
     case 'needs-signatures':
       return false
     // A failover has none of these. They're listed so that a new note needs a decision here.

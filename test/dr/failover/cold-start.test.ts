@@ -136,11 +136,12 @@ describe('dr failover --start', () => {
     )
   })
 
-  test("goes on without an HSM that isn't ACTIVE in 30 minutes, after one question", async () => {
+  test("goes on without an HSM that isn't ACTIVE in 30 minutes, after a second question", async () => {
     const world = await rotatedWorld(COLD)
     const slowDown = () => Object.assign(world.cloud, { provisionMs: 40 * MINUTE })
     world.calls.at({ name: 'CreateHsm' }, slowDown, 2)
-    const { outcome, regions } = await startFailover(world, { confirm: confirmOnlyStarts }).result()
+    const { outcome, regions } = await startFailover(world).result()
+    expect(world.plans.at(-1)?.notes).toEqual([{ type: 'skipped-hsm', clusterId: B }])
     expect(outcome).toBe('partial')
     expect(regions[0]?.works).toBe(true)
     expect(world.hsms.in(B).map(({ state }) => state)).toEqual(['ACTIVE', 'CREATE_IN_PROGRESS'])
