@@ -96,7 +96,7 @@ export function fetchCallerBehindRole(aws: Aws, scope: AwsScope): Promise<string
 }
 
 /** Returns each scope's caller and, if the scope has a role, the person or job that assumes it. */
-export function findCallers(
+export function fetchCallers(
   aws: Aws,
   scopes: readonly AwsScope[],
 ): Promise<{ arn: string; behindRole: string | null }[]> {

@@ -1,7 +1,7 @@
 // The `check` command: checks each Region, then compares the Regions, and sums up the findings.
 
 import { accountOf } from '../aws/arn.js'
-import { findCallers } from '../aws/aws.js'
+import { fetchCallers } from '../aws/aws.js'
 import {
   catchExpected,
   hasCode,
@@ -179,7 +179,7 @@ export async function checkFamily(
   const scopes = checked
     .filter(({ clusters }) => options.identifiesCaller && clusters !== null)
     .map(({ name }) => family.scopeOf(name))
-  const callers = await findCallers(family.aws, scopes)
+  const callers = await fetchCallers(family.aws, scopes)
   const findings = sortBySeverity([
     ...checked.flatMap((health) => health.findings.all),
     ...familyFindings.all,

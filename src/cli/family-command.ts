@@ -3,7 +3,7 @@ import type { Io } from '../core/io/io.js'
 import { envVariableOf, mapGlobalFlags } from '../core/steps/global-flags.js'
 import { Families } from '../family/context/families.js'
 import { type FamilyContext, type OpenFamilyOptions, openFamily } from '../family/context/family.js'
-import { localSettingsOf } from '../family/settings/settings.js'
+import { clusterAndRegionSettingsOf } from '../family/settings/settings.js'
 import { readSettingsFile, type SettingsFile } from '../family/settings/settings-file.js'
 import { BaseCommand } from './base-command.js'
 
@@ -40,7 +40,7 @@ export abstract class FamilyCommand extends BaseCommand {
       skip,
     )
     this.scopes = families.opened
-      .flatMap(({ settings }) => localSettingsOf(settings))
+      .flatMap(({ settings }) => clusterAndRegionSettingsOf(settings))
       .filter(({ region }) => !skip.regions.includes(region))
     return families
   }

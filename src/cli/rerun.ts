@@ -27,7 +27,7 @@ export function buildRerun(
 ): RerunResult {
   if (Object.keys(added).some((flag) => !(flag in declaredFlags)))
     return { type: 'flag-not-allowed' }
-  if (argv.some((word) => MAY_CONTAIN_PASSWORD.test(word))) return { type: 'unsafe-to-print' }
+  if (argv.some((word) => MAY_CONTAIN_PASSWORD.test(word))) return { type: 'unsafe-to-suggest' }
 
   const args: string[] = []
   const flags: Record<string, string[] | true> = {}

@@ -22,7 +22,7 @@ import { printable } from '../core/text/printable.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { secretsOf } from '../family/secrets/published-secret.js'
 import { parseSecretSource } from '../family/settings/password-source.js'
-import { localSettingsOf } from '../family/settings/settings.js'
+import { clusterAndRegionSettingsOf } from '../family/settings/settings.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { chooseUtility } from '../hsm/client-config/installation.js'
 
@@ -76,7 +76,7 @@ export async function buildRunbook(
     clusterRows: families.flatMap(({ family, rows }) => rows.map((row) => ({ ...row, family }))),
     roles: distinct(
       contexts.flatMap(({ settings }) =>
-        localSettingsOf(settings).flatMap(({ roleArn }) => roleArn ?? []),
+        clusterAndRegionSettingsOf(settings).flatMap(({ roleArn }) => roleArn ?? []),
       ),
     ),
     adminSecrets: distinct(contexts.flatMap(describeAdminSecrets)),
@@ -190,7 +190,7 @@ async function listReachableClusters(family: FamilyContext): Promise<[Cluster, .
 
 /** Returns a row for each cluster, and for each Region that has only backups. */
 function describeClusterRows({ settings }: FamilyContext) {
-  return localSettingsOf(settings).map((local) => {
+  return clusterAndRegionSettingsOf(settings).map((local) => {
     const member = settings.members.find((cluster) => cluster === local)
     return {
       region: local.region,

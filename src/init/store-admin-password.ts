@@ -19,7 +19,7 @@ import { PROMPT_SOURCE, parseSecretSource } from '../family/settings/password-so
 import {
   type ClusterOrRegionSettings,
   type ClusterSettings,
-  localSettingsOf,
+  clusterAndRegionSettingsOf,
 } from '../family/settings/settings.js'
 import { readListings } from '../hsm/api/hsm-client.js'
 import { requireAdmin } from '../hsm/users/listed-users.js'
@@ -50,7 +50,7 @@ export async function storeAdminPasswords(
   filled: AwsSecret[],
 ): Promise<void> {
   const { settings } = family
-  const localSettings = localSettingsOf(settings)
+  const localSettings = clusterAndRegionSettingsOf(settings)
   for (const [member] of groupBy(settings.members, credentialKey).values()) {
     const { id: name, key } = parseSecretSource(member.adminPassword.value)
     const scopes = localSettings

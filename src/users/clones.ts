@@ -37,8 +37,8 @@ const MAX_CONCURRENT_SESSIONS = 8
 /** The clusters that a `users` command works on, with the utility that reaches them. */
 export interface ClonesContext extends CommandScope {
   /**
-   * All families of lockstep.yaml, plus the `admins` of each. Any of their states may hold a user's
-   * password.
+   * All families of lockstep.yaml, plus the `adminContext` of each. Any of their states may hold a
+   * user's password.
    */
   readonly families: readonly FamilyContext[]
   readonly aws: FamilyContext['aws']

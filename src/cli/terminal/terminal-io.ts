@@ -63,7 +63,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
 
   constructor(
     readonly signal: AbortSignal,
-    readonly rerun: NonNullable<Io['rerun']> = () => ({ type: 'unsafe-to-print' }),
+    readonly rerun: NonNullable<Io['rerun']> = () => ({ type: 'unsafe-to-suggest' }),
   ) {
     super()
     // Every HSM session and AWS call listens to this signal, so lift Node's limit on listeners.

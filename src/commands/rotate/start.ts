@@ -88,7 +88,7 @@ export default class RotateStart extends ChangeCommand {
     if ((all || due) && excludedFlags.some((name) => name in added))
       return { type: 'flag-not-allowed' }
     // With `--all`, the command would also rotate the families that have just been rotated.
-    return all ? { type: 'unsafe-to-print' } : super.rerun(added)
+    return all ? { type: 'unsafe-to-suggest' } : super.rerun(added)
   }
 
   async #rotateAll(name: string | undefined, flags: StartFlags): Promise<object> {

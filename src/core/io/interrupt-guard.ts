@@ -64,7 +64,7 @@ export function withInterruptGuard(io: Io): GuardedIo {
     askYesNo: async (question) => (await io.askYesNo?.(question)) ?? false,
     showHookOutput: (text) => io.showHookOutput?.(text),
     flush: async () => io.flush?.(),
-    rerun: (added) => io.rerun?.(added) ?? { type: 'unsafe-to-print' },
+    rerun: (added) => io.rerun?.(added) ?? { type: 'unsafe-to-suggest' },
   }
 }
 

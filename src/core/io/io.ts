@@ -40,7 +40,7 @@ export interface Io {
   /**
    * Returns this run's own command with these flags added, and without `--yes` and `--retry`. A
    * flag whose value is false is removed. If this method is missing, the command counts as
-   * `unsafe-to-print`.
+   * `unsafe-to-suggest`.
    */
   rerun?(added?: FlagValues): RerunResult
 }
@@ -51,7 +51,7 @@ export type RerunResult =
   /** The command doesn't accept the added flags, or this run has had its one `--retry`. */
   | { readonly type: 'flag-not-allowed' }
   /** The flags would work, but the command line isn't safe to print or to paste. */
-  | { readonly type: 'unsafe-to-print' }
+  | { readonly type: 'unsafe-to-suggest' }
 
 /** Options for `Io.askSecret`. */
 export interface AskSecretOptions {
@@ -70,7 +70,7 @@ export interface AskSecretOptions {
  * @param purpose the start of the sentence, for example `Go on without hsm-343golkf4hq`
  */
 export function rerunStep(io: Io, purpose: string, added?: FlagValues): Step | null {
-  const rerun = io.rerun?.(added) ?? { type: 'unsafe-to-print' }
+  const rerun = io.rerun?.(added) ?? { type: 'unsafe-to-suggest' }
   if (rerun.type === 'command') return { instruction: `${purpose}:`, command: rerun.command }
   if (rerun.type === 'flag-not-allowed' || added === undefined) return null
   return { instruction: `${purpose}: add ${formatFlags(added).join(' ')}.` }

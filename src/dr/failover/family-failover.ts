@@ -66,8 +66,8 @@ export interface FailoverRequest extends ChangeRequest {
 }
 
 /**
- * One family's failover, with all that it has seen and done. Only `check` throws. The other steps
- * keep their errors for `concludeFailover`.
+ * One family's failover, with all that it has seen and done. Only `recordOutageAndCheck` throws.
+ * The other steps keep their errors for `concludeFailover`.
  */
 export class FamilyFailover {
   /** The kind of change that the first check has found unfinished, if any. */

@@ -35,7 +35,7 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
   return {
     ...BASE_KIND,
     name: 'failover',
-    choosePasswords: (context) => choose(context, started),
+    choosePasswords: (context) => choosePasswords(context, started),
     // `--retry` may show that a Region works after all.
     needsNoChange: (context, listed) => !needsFailover(context, listed, started),
     remedyForUnusableRegion,
@@ -43,7 +43,7 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
 }
 
 /** Chooses a generation for each Region that needs a failover, from that Region's own state. */
-function choose(context: ChangeContext, started: readonly RegionName[]): DesiredPasswords {
+function choosePasswords(context: ChangeContext, started: readonly RegionName[]): DesiredPasswords {
   const byRegion = new Map<RegionName, Generation>()
   const regionsToRepair = context.regions.filter((listed) =>
     needsFailover(context, listed, started),
@@ -104,8 +104,8 @@ function generationFor(
 }
 
 /**
- * Returns the step that skips an unusable Region, if others remain. That is always safe, since a
- * failover stops no Region that works.
+ * Returns the step that skips an unusable Region, if others remain. That is safe, since a failover
+ * is there to repair Regions that don't work, and asks before it stops one that does.
  */
 function remedyForUnusableRegion(
   { family }: ChangeContext,

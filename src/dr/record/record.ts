@@ -1,7 +1,7 @@
 // Builds the record of an outage from the results of its failovers and failbacks.
 
 import { accountOf } from '../../aws/arn.js'
-import { findCallers } from '../../aws/aws.js'
+import { fetchCallers } from '../../aws/aws.js'
 import { groupBy } from '../../core/collections.js'
 import { withoutErrors } from '../../core/errors/errors.js'
 import { isClusterId, isRegionName } from '../../core/ids.js'
@@ -50,7 +50,7 @@ const AUDIT_LOG_MARGIN_MS = 60_000
 /** Asks AWS who is signed in, in each Region that isn't lost or skipped. */
 export async function identifyCaller(family: FamilyContext, skip: Skip): Promise<CallerIdentities> {
   const scopes = includedRegions(family.settings, skip).map((region) => family.scopeOf(region))
-  const callers = await findCallers(family.aws, scopes)
+  const callers = await fetchCallers(family.aws, scopes)
   const arns = callers.map(({ arn }) => arn)
   const behindRoles = callers.flatMap(({ behindRole }) => behindRole ?? [])
   const clusters = family.settings.members

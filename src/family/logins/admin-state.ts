@@ -14,7 +14,7 @@ import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 type AdminSources = Pick<AdminScope, 'adminContext' | 'adminPasswords'>
 
 /**
- * Returns `family.admins`, the family as `rotate admin` sees it.
+ * Returns `family.adminContext`, the family as `rotate admin` sees it.
  * @throws {LockstepError} `SETTINGS_INVALID` unless the family has `admin-state`
  */
 export function requireAdmins({ adminContext, settings }: FamilyContext): FamilyContext {

@@ -1,5 +1,6 @@
 // Decides which of a family's problems comes first. Fixing them in another order can stop the last
-// Region that works, so this order is part of promise 10. priorities.test.ts has it as a table.
+// Region that works, so this order is part of promise 10 in docs/architecture.md.
+// priorities.test.ts has it as a table.
 //
 // A function whose name begins with `adviceFor` returns null if it has nothing to advise.
 
@@ -46,7 +47,8 @@ export function chooseAdvice(inputs: AdviceInputs): Advice | null {
 
 /**
  * Returns the first advice that applies. The order has two exceptions: the advice for missing keys,
- * and that for the inactive user, both give way to a Region that needs a repair to work at all.
+ * and that for the inactive user, both give way to a Region that refuses its password or that a
+ * change has stopped.
  */
 function chooseByPriority(inputs: AdviceInputs): Advice | null {
   if (inputs.family.settings.stateName === 'admin-state') return adviceForAdmins(inputs)
@@ -70,7 +72,8 @@ function chooseByPriority(inputs: AdviceInputs): Advice | null {
 
 /**
  * Advises the change that would give every Region the right password, once nothing is in its way.
- * It looks for drift itself, since two of its callers come before that in the order.
+ * It includes drift, because the advice for an unreachable Region and for another run both call it
+ * before `chooseByPriority` has looked for drift.
  */
 function adviceForPasswords(inputs: AdviceInputs): ChangeAdvice | null {
   return (

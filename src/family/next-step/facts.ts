@@ -30,7 +30,7 @@ export interface RunFacts {
   readonly requiredChanges?: readonly RequiredChange[]
   /** The remedy of an error that would make any change fail. */
   readonly blockerRemedy?: Step | null
-  /** The remedy of a finding that no change cures, but that is in no change's way either. */
+  /** The remedy of a finding that only a person can cure, and that doesn't block a change. */
   readonly otherRemedy?: Step | null
   /** Whether a change has just run to its end, or has paused. */
   readonly changeOutcome?: 'ended' | 'paused'

@@ -8,7 +8,7 @@ import { sameName } from '../../core/model/hsm-user.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { parseSecretSource } from './password-source.js'
 import type { FamilyEntry } from './schema.js'
-import { type FamilySettings, localSettingsOf, scopeOf, secretIn } from './settings.js'
+import { clusterAndRegionSettingsOf, type FamilySettings, scopeOf, secretIn } from './settings.js'
 
 /** A key whose value is well-formed, but doesn't fit the other settings. */
 interface Conflict {
@@ -82,7 +82,7 @@ function findContradiction(family: FamilySettings): Conflict | null {
 function findSecretMistake(family: FamilySettings): Conflict | null {
   const { members, users, alternate, secret } = family
   const key = 'secret'
-  const localSecrets = localSettingsOf(family).map((local) => local.secret)
+  const localSecrets = clusterAndRegionSettingsOf(family).map((local) => local.secret)
   const names = [secret, ...localSecrets].flatMap((name) => name ?? [])
   if (alternate && names.some((name) => name.includes('{user}')))
     return {

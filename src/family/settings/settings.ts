@@ -116,7 +116,7 @@ export function settingsOfAdmins(settings: FamilySettings): FamilySettings | nul
 }
 
 /** Returns the settings of each cluster, and then those of each Region that has only backups. */
-export function localSettingsOf({
+export function clusterAndRegionSettingsOf({
   members,
   backupRegions,
 }: FamilySettings): ClusterOrRegionSettings[] {
@@ -128,7 +128,7 @@ export function settingsIn(
   settings: FamilySettings,
   region: RegionName,
 ): ClusterOrRegionSettings[] {
-  return localSettingsOf(settings).filter((local) => local.region === region)
+  return clusterAndRegionSettingsOf(settings).filter((local) => local.region === region)
 }
 
 /**
@@ -152,7 +152,7 @@ export function secretIn(settings: FamilySettings, region: RegionName): string |
  * Tells whether all clusters and Regions of a family sign in with the same profile, or with none.
  */
 export function hasOneProfile(settings: FamilySettings): boolean {
-  return new Set(localSettingsOf(settings).map(({ profile }) => profile)).size === 1
+  return new Set(clusterAndRegionSettingsOf(settings).map(({ profile }) => profile)).size === 1
 }
 
 /** Applies `--profile` and `--role-name` to a family's settings. */

@@ -86,7 +86,7 @@ export function awaitsDecidedChange(state: RegionState): boolean {
  * @param stored the merged history as it's stored
  * @param chosen the same, with what the run has chosen
  */
-export function changingKindOf(
+export function unfinishedChangeKindFor(
   state: RegionState,
   stored: History,
   chosen: History,

@@ -49,7 +49,7 @@ export async function renewAwsCredentials(
   const isUrgent = rulesOf(kind).isEmergency || goals.some(isStopped)
   const stopsWorking = goals.some(
     (goal) =>
-      goal.stopsApplications && goal.clusters.length > 0 && !goal.wasRefusing && !isStopped(goal),
+      goal.marksStopped && goal.clusters.length > 0 && !goal.wasRefusing && !isStopped(goal),
   )
   if (!stopsWorking && family.settings.hooks['after-change'] === undefined) return
   for (const { region } of goals) {

@@ -16,12 +16,12 @@ import {
 } from '../../family/secrets/credentials.js'
 import type { Generation } from '../../family/state/document.js'
 import {
-  changingKindOf,
   generationById,
   generationWith,
   type History,
   isKnownCredential,
   newGeneration,
+  unfinishedChangeKindFor,
   withGeneration,
 } from '../../family/state/history.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
@@ -225,13 +225,17 @@ function buildGoal(
     listings,
     generation,
     credentials,
-    changingKind: changingKindOf(stateBefore, storedHistory(plan), desiredPasswords.history),
+    changingKind: unfinishedChangeKindFor(
+      stateBefore,
+      storedHistory(plan),
+      desiredPasswords.history,
+    ),
     published: logins.credentials,
     publishedId: publishedGenerationId(plan, regionPlan, logins, desiredPasswords),
     stateBefore,
     wasRefusing: logins.results.some(({ accepted }) => accepted.length === 0),
     inactiveUsersToSet: inactiveUsersToSet(plan, kind, regionPlan, credentials),
-    stopsApplications: downtime !== 'none',
+    marksStopped: downtime !== 'none',
     accepted: [...acceptedByWholeClusters(logins), ...desiredPasswords.confirmed],
     needsOnlyLogin: (target, credential) =>
       trustedLogins.some(

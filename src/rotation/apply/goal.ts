@@ -40,7 +40,7 @@ export interface RegionGoal extends RegionWithUsers {
    * Whether the Region is marked as stopped before its passwords are set, so that the family's
    * hooks run. See `chooseDowntime`.
    */
-  readonly stopsApplications: boolean
+  readonly marksStopped: boolean
   /**
    * The passwords that were accepted at the start of the run. The state records only those whose
    * `clusterId` is in this Region.

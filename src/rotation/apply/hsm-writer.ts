@@ -319,7 +319,7 @@ export class HsmWriter {
    */
   #warnIfNotStopped({ cluster, target, credential }: Write): void {
     const { settings, io } = this.family
-    if (!this.goalOf(cluster).stopsApplications || !settings.hooks['before-change']) return
+    if (!this.goalOf(cluster).marksStopped || !settings.hooks['before-change']) return
     const message = `${credential.user.name} is still logged in on ${formatTarget(target)} after before-change. That would block a new password.`
     io.report({ type: 'warning', message })
   }

@@ -218,7 +218,7 @@ function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
   storeDecision(draft, run, goal)
   if (goal.published.every((credential) => hasCredential(firstAdopted, credential)))
     draft.lastPublished ??= firstAdopted?.id ?? null
-  draft.changing = changingTo(goal, { stopped: goal.stopsApplications })
+  draft.changing = changingTo(goal, { stopped: goal.marksStopped })
   // Record which passwords the clusters have just accepted. With `alternate`, a rollback can then
   // return to a user whose applications are still logged in, and so block a write.
   for (const { clusterId } of goal.region.clusters) {

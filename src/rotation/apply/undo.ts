@@ -125,7 +125,7 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
     ...goal,
     generation,
     credentials,
-    stopsApplications: true,
+    marksStopped: true,
     needsOnlyLogin,
     inactiveUsersToSet: [],
   }

@@ -1,5 +1,5 @@
 // `rotate admin`: sets new passwords for `admin` and `second-admin`, or finishes an interrupted
-// run. It's a change of `family.admins`, whose users are the two admins, and whose state is
+// run. It's a change of `family.adminContext`, whose users are the two admins, and whose state is
 // `admin-state`.
 
 import { type Credential, generatePassword } from '../../core/model/password.js'

@@ -187,7 +187,7 @@ export function workingRegionsToStop(
   return regionNames(running.filter((regionPlan) => stopsApplications(input, regionPlan)))
 }
 
-/** Returns a Region's secrets that don't have the expected passwords yet, and must be written. */
+/** Returns a Region's secrets that don't have the planned passwords yet, and must be written. */
 export function outdatedSecrets({
   region,
   plannedCredentials,

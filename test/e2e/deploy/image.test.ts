@@ -13,7 +13,7 @@ const CLIENT_TLS = { LOCKSTEP_CLIENT_CERTIFICATE: CA_CERTIFICATE, LOCKSTEP_CLIEN
 
 const newFolder = tempFolders()
 
-test("a job and its hooks get the workspace's files from two variables", async () => {
+test("a job and its hooks get the site's files from two variables", async () => {
   await using workspace = await Workspace.open('cloudhsm-cli', {
     'after-change': 'lockstep password get --to file:$LOCKSTEP_REGION.password',
   })
