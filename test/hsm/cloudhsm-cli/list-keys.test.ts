@@ -22,7 +22,7 @@ describe('with pages of three', () => {
    */
   const read = (states: readonly (readonly number[])[], changes: object = {}) => {
     let commands = 0
-    const enter = async ({ line }: { line: string }) => {
+    const typeLine = async ({ line }: { line: string }) => {
       const ids = states[commands++] ?? states.at(-1) ?? []
       const start = Number(/--starting-token (\d+)/.exec(line)?.[1] ?? 0)
       const keys = ids.slice(start, start + 3).map((id) => keyOf(id))
@@ -35,7 +35,7 @@ describe('with pages of three', () => {
       const text = JSON.stringify({ error_code: 0, data })
       return { text, verbatim: text }
     }
-    const dialog = { enter, failure: (kind: string) => new Error(kind) } as unknown as CliDialog
+    const dialog = { typeLine, failure: (kind: string) => new Error(kind) } as unknown as CliDialog
     return listKeys(dialog, { clusterId: A } as Target)
   }
   const SIX = [1, 2, 3, 4, 5, 6]

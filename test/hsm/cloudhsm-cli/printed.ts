@@ -18,6 +18,6 @@ export function pageOf(...keys: readonly object[]) {
 
 /** Lists the keys of a program that answers with this data. */
 export function readKeys(data: unknown) {
-  const dialog = { enter: async () => ({ text: printed(data), verbatim: printed(data) }) }
+  const dialog = { typeLine: async () => ({ text: printed(data), verbatim: printed(data) }) }
   return listKeys(dialog as unknown as CliDialog, { clusterId: 'cluster-aaaaaaaaaaa' } as Target)
 }
