@@ -14,7 +14,7 @@ export const TWO_REGIONS: Layout = {
 }
 
 /** The distance between the calls that are tested. `npm test` takes only a sample of them. */
-const STRIDE = TEST_ALL ? 1 : 17
+const STRIDE = TEST_ALL ? 1 : 7
 
 /**
  * Calls `play` for each of the `callNumbers` of a rotation without faults, each time with a new
@@ -32,7 +32,7 @@ export async function atEachCall(
 
 /**
  * Returns the numbers of the calls made in a world, counted from 1. `npm test` gets only every
- * 17th.
+ * seventh, which still reaches each part of a rotation.
  */
 export function callNumbers(world: World): number[] {
   return world.calls.all.flatMap((_, index) => (index % STRIDE === 0 ? [index + 1] : []))
