@@ -11,6 +11,7 @@ import {
 import { adviseRotation, canRotate } from '../../family/next-step/change-advice.js'
 import { chooseAdvice } from '../../family/next-step/choose-advice.js'
 import type { AdviceInputs } from '../../family/next-step/facts.js'
+import { isAboutKeys } from '../../family/results/findings.js'
 import type { ChangeResult } from '../../rotation/model/change.js'
 
 /** The largest number of keys that a step names in `--except`. */
@@ -58,8 +59,9 @@ export function adviceAfterFailback(
   if (action.type === 'rotate resume' && inputs.family.suggestsAll(action.type))
     return withoutAlternative(advice)
 
-  // Only a switch of alternating users has findings about one Region, and they are about its keys.
-  const lacksKeys = findings.some(({ region }) => region !== null)
+  // The traffic can't move to a Region whose user may lack keys. The findings of the failback's key
+  // sync have no Region. They don't count, since that sync has copied the outage's keys.
+  const lacksKeys = findings.some((finding) => finding.region !== null && isAboutKeys(finding))
   // A resume may stop applications too, but its advice waits for the traffic already.
   const command = commandNameOf(action)
   const mayStopApplications = command === 'repair' || command === 'rotate start'
