@@ -12,6 +12,7 @@ import {
 import type { RegionName } from '../../core/ids.js'
 import { waitFor } from '../../core/io/wait.js'
 import type { ObservationsByRegion, RegionObservation } from '../../family/regions/condition.js'
+import { isAboutKeys } from '../../family/results/findings.js'
 import { HsmFailure } from '../../hsm/api/hsm-client.js'
 import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
@@ -132,7 +133,7 @@ export function observationsOfRun({ regions, progress }: Run): ObservationsByReg
 
   return new Map(
     regionNames(regions).map((name) => {
-      const lacksKeys = progress.findings.some(({ region }) => region === name)
+      const lacksKeys = progress.findings.filter(isAboutKeys).some(({ region }) => region === name)
       return [name, { probe: probeOf(name), lacksKeys }]
     }),
   )
