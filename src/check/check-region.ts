@@ -16,7 +16,7 @@ import { Findings } from '../family/results/findings.js'
 import { identitiesWithoutPassword } from '../family/secrets/credentials.js'
 import { readSecrets } from '../family/secrets/published-secret.js'
 import type { FamilySettings } from '../family/settings/settings.js'
-import { countsAsStopped, unlessExpired } from '../family/state/document.js'
+import { countsAsStopped, type UnfinishedChange, unlessExpired } from '../family/state/document.js'
 import { liveLease } from '../family/state/lease.js'
 import type { StoredState } from '../family/state/stored-state.js'
 import { checkLogins } from './logins.js'
@@ -67,7 +67,7 @@ export async function checkRegion(
   if (state && secrets) health.region = { name, clusters: listed, state, secrets }
 
   const changing = state?.document.changing
-  if (changing) reportUnfinished(health, changing.stopped)
+  if (changing) reportUnfinished(health, changing)
   if (state && !mayLogIn(health, state, request)) return health
 
   const published = health.region ? publishedCredentials(family.settings, health.region) : []
@@ -96,8 +96,14 @@ export function noteColdClusterCost(
   }
 }
 
-function reportUnfinished({ name, findings }: RegionHealth, isStopped: boolean): void {
-  const message = `a password change is unfinished in ${name}${isStopped ? ', which may be down' : ''}`
+function reportUnfinished(
+  { family, name, findings }: RegionHealth,
+  changing: UnfinishedChange,
+): void {
+  let message = `a password change is unfinished in ${name}`
+  if (changing.stopped) message += ', which may be down'
+  else if (changing.owesAfterChange && family.settings.hooks['after-change'])
+    message += ", where after-change hasn't succeeded yet"
   findings.add('error', 'UNFINISHED_CHANGE', message, { needs: 'repair' })
 }
 

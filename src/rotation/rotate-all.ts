@@ -160,7 +160,9 @@ async function readStoppedBlocker(family: FamilyContext, skip: Skip): Promise<st
 
 /** Returns the Regions that are stopped, except those in which another run is still at work. */
 function regionsLeftStopped({ regions }: Status): RegionName[] {
-  return regions.filter(({ stopped, inUse }) => stopped && !inUse).map(({ region }) => region)
+  return regions
+    .filter(({ stopped, owesAfterChange, inUse }) => (stopped || owesAfterChange) && !inUse)
+    .map(({ region }) => region)
 }
 
 async function readFamilyStatus(family: FamilyContext, requestedSkip: Skip): Promise<Status> {

@@ -124,7 +124,10 @@ export async function confirmAndApply(
       const blocked = resultWithoutChange(family, allRegions, 'blocked', request.skip)
       // Only a family whose own applications are stopped goes on. Any other must wait for the
       // blocking family, so its result has no next step.
-      if (!blocked.status.regions.some(({ stopped }) => stopped)) return { ...blocked, reason }
+      if (
+        !blocked.status.regions.some(({ stopped, owesAfterChange }) => stopped || owesAfterChange)
+      )
+        return { ...blocked, reason }
     }
     const isApproved = isConfirmed || (await request.confirm([plan.summary]))
     // A dry run ends here, so it doesn't read the passwords that a person gives, test the

@@ -899,7 +899,12 @@ describe('with alternate', () => {
 })
 
 test('in-flight writes of two generations count as neither, so that every run waits', () => {
-  const changing = { kind: 'rotate', generation: 'second', stopped: true } as const
+  const changing = {
+    kind: 'rotate',
+    generation: 'second',
+    stopped: true,
+    owesAfterChange: true,
+  } as const
   const inFlight = { generation: 'first', until: new Date(MINUTE).toISOString() }
   expect(withInFlightWrite({ ...emptyState(), changing, inFlight }, 0, 0)).toEqual({
     ...inFlight,

@@ -41,6 +41,8 @@ export class Checker {
   readonly #writers = new Map<string, { pid: number; revision: number; at: number }>()
   /** The Regions whose applications lockstep has stopped, and not started again. */
   readonly #stopped = new Set<string>()
+  /** The Regions in which `after-change` has begun, and hasn't succeeded since. */
+  readonly #restarting = new Set<string>()
   readonly admins: AdminChecker
   readonly restarts: RestartChecker
   readonly intent: IntentChecker
@@ -201,12 +203,16 @@ export class Checker {
 
   #onHook({ name, pid, region = '', outcome }: Call): void {
     const hasStarted = name === 'after-change' && outcome === 'done'
-    if (hasStarted) this.#stopped.delete(region)
+    if (hasStarted) {
+      this.#stopped.delete(region)
+      this.#restarting.delete(region)
+    }
     // Exception "late-hook": a hook of a run that was taken over can still finish.
     if (this.#writers.get(region)?.pid !== pid) this.excuse(region)
     else if (name === 'before-change') this.#stopped.add(region)
     else if (hasStarted)
       this.#requireAccepted(1, region, this.world.applications.running.get(region) ?? [])
+    else this.#restarting.add(region)
   }
 
   #onHsmWrite({ region = '', hsmIds = [], user = '', pid }: Call, run: StartedCommand): void {
@@ -228,16 +234,29 @@ export class Checker {
     this.#checkInvariants(region)
   }
 
+  /** Checks that a Region's state admits whatever keeps its applications from working. */
+  #checkMarks(region: string): void {
+    const { world } = this
+    const changing = world.state(region)?.changing
+    if (changing?.stopped) return
+    // Promise 8 adds the Regions that are changing, but aren't said to be stopped.
+    const promise = changing ? 8 : 1
+    this.#requireAccepted(promise, region, world.published(region))
+    if (this.#stopped.has(region))
+      this.fail(promise, `the applications in ${region} are stopped, but its state doesn't say so`)
+    if (!this.#restarting.has(region)) return
+    if (!changing?.owesAfterChange)
+      this.fail(promise, `after-change has failed in ${region}, but its state doesn't owe it`)
+    // After a failed rollout, applications may still be running as the other alternating user.
+    this.#requireAccepted(promise, region, world.applications.running.get(region) ?? [])
+  }
+
   /** Checks what must be true of a Region at every moment. */
   #checkInvariants(region: string): void {
     const { world } = this
     const state = world.state(region)
     const published = world.published(region)
-    // Promise 8 adds the Regions that are changing, but aren't said to be stopped.
-    const promise = state?.changing ? 8 : 1
-    if (!state?.changing?.stopped) this.#requireAccepted(promise, region, published)
-    if (!state?.changing?.stopped && this.#stopped.has(region))
-      this.fail(promise, `the applications in ${region} are stopped, but its state doesn't say so`)
+    this.#checkMarks(region)
 
     // Exception "inactive-user": with `alternate`, only the published user is repaired, and the
     // inactive user's password may be dropped.

@@ -50,7 +50,11 @@ export class Log {
     const facts = Object.entries(generations).map(
       ([label, id]) => id && `${label} g${numberIn(this.#generations, id)}`,
     )
-    const marks = [changing?.stopped && 'stopped', lease && 'leased', inFlight && 'in flight']
+    const marks = [
+      changing?.stopped ? 'stopped' : changing?.owesAfterChange && 'owes after-change',
+      lease && 'leased',
+      inFlight && 'in flight',
+    ]
     const outage = outages.at(-1)?.ended === null && `lost ${outages.at(-1)?.lost}`
     return [...facts, ...marks, outage].filter(Boolean).join(', ')
   }

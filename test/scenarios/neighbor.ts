@@ -103,6 +103,6 @@ function stoppedRegions(world: World): string[] {
   const outages = regions.flatMap((region) => world.state(region)?.outages ?? [])
   const lost = outages.flatMap(({ lost, ended }) => (ended === null ? lost : []))
   return regions.filter(
-    (region) => world.state(region)?.changing?.stopped && !lost.includes(region),
+    (region) => world.state(region)?.changing?.owesAfterChange && !lost.includes(region),
   )
 }

@@ -8,7 +8,7 @@ import type { World } from '../world/world.js'
 import type { Claims, StartedCommand } from './commands.js'
 import type { FailoverChecker } from './failover-checker.js'
 
-/** A run's stage in one Region, from the write that has marked the Region as stopped. */
+/** A run's stage in one Region, from the write that says that `after-change` is owed there. */
 interface Stop {
   readonly run: StartedCommand
   readonly region: string
@@ -21,6 +21,8 @@ interface Stop {
   readonly mark: Call
   /** Whether an earlier run had stopped the Region already. */
   readonly wasStopped: boolean
+  /** Whether the Region was stopped, or owed `after-change` and this run hasn't stopped it. */
+  readonly wasWaiting: boolean
   /** Whether the stage sets the password that the Region published when it began. */
   readonly setsPublished: boolean
   /**
@@ -40,7 +42,8 @@ type State = NonNullable<ReturnType<World['state']>>
 
 /**
  * Checks that a run leaves no Region stopped that it could have started with the password that this
- * Region has published (promise 9).
+ * Region has published (promise 9). A Region that only owes `after-change` counts as stopped here,
+ * since a restart that was cut short can leave its applications down.
  */
 export class RestartChecker {
   /** The exceptions that were needed, one for each Region that a run has left stopped. */
@@ -65,11 +68,17 @@ export class RestartChecker {
     this.#states.set(region, after)
 
     const { stage = [], firstCall = 0 } = this.#stages.get(run) ?? {}
-    if (!after.changing?.stopped) this.#stops = this.#stops.filter((stop) => stop.region !== region)
+    if (!after.changing?.owesAfterChange)
+      this.#stops = this.#stops.filter((stop) => stop.region !== region)
     else if (stage.includes(region) && !this.#stopOf(run, region)) {
       const wasStopped = before?.changing?.stopped ?? false
+      const wasOnlyOwed = Boolean(before?.changing?.owesAfterChange) && !after.changing.stopped
       const stop = { run, region, stage, firstCall, undoCall: Infinity, mark: call, wasStopped }
-      this.#stops.push({ ...stop, ...this.#describePassword(run, region, after) })
+      this.#stops.push({
+        ...stop,
+        wasWaiting: wasStopped || wasOnlyOwed,
+        ...this.#describePassword(run, region, after),
+      })
     }
   }
 
@@ -105,7 +114,7 @@ export class RestartChecker {
     // Exception "secrets-manager": without it, a run can neither confirm its lease nor publish.
     // An undo that needs no write needs only the state.
     const needsSecret =
-      stop.undoCall === Infinity || stop.wasStopped || this.#writesOf(stop).length > 0
+      stop.undoCall === Infinity || stop.wasWaiting || this.#writesOf(stop).length > 0
     const needed = calls.filter(({ secret }) => secret === STATE || (secret && needsSecret))
     const isDenied = needed.some((call) => hasFailed(call) && !isRetryable(call))
     if (isDenied || (needed.some(hasFailed) && hasLastingOutage(calls))) return 'secrets-manager'
@@ -115,7 +124,7 @@ export class RestartChecker {
     const needsStored = stop.wasStopped || this.#writesOf(stop).length > 0
     if ((needsStored && !stop.isStored) || (!stop.worked && !stop.wasStopped)) return 'no-password'
     // Exception "stopped-before": an undo would only repeat the stage that has just failed.
-    if (stop.wasStopped && stop.setsPublished) return 'stopped-before'
+    if (stop.wasWaiting && stop.setsPublished) return 'stopped-before'
     // Exception "undo-write": an HSM that may have the new password must get the old one back
     // first.
     return this.#hasUndoFailed(stop) ? 'undo-write' : null
@@ -273,11 +282,11 @@ export class RestartChecker {
 /**
  * Tells whether the write that marked a Region as stopped got no answer, and nothing was stopped.
  */
-function wasOnlyMarked({ mark, wasStopped }: Stop, calls: readonly Call[]): boolean {
+function wasOnlyMarked({ mark, wasWaiting }: Stop, calls: readonly Call[]): boolean {
   const hasActed = calls.some(
     (call) => isHook(call) || (HSM_WRITES.includes(call.name) && call.outcome === 'done'),
   )
-  return !mark.isAnswered && !wasStopped && !hasActed
+  return !mark.isAnswered && !wasWaiting && !hasActed
 }
 
 /** Tells whether a call to AWS has failed in a way that lockstep must wait out. */

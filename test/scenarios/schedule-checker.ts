@@ -77,7 +77,7 @@ export class ScheduleChecker {
     const hasFailedOver = [...this.#interrupted.values()].some(
       ({ key, at }) => key === keyOf(decision) && at < run.startedAt,
     )
-    if (hasFailedOver && after.changing?.stopped && !before?.changing?.stopped)
+    if (hasFailedOver && after.changing?.owesAfterChange && !before?.changing?.owesAfterChange)
       return 'resumes a change that a failover has interrupted'
     return decider === run && isNew ? this.#findEarlyRotation(before, after) : null
   }

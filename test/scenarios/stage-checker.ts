@@ -36,7 +36,7 @@ export class StageChecker {
   readonly #wasOverwritten = new Map<string, boolean>()
   /** Whether a Region had published no password when its lease was last taken. */
   readonly #hadPublishedNothing = new Map<string, boolean>()
-  /** When each Region that is stopped was marked as that, by any run. */
+  /** When each Region that is stopped or owes `after-change` was marked as that, by any run. */
   readonly #stoppedAt = new Map<string, number>()
   /** The stage that each run has begun last, and when. */
   readonly #stages = new Map<
@@ -59,7 +59,7 @@ export class StageChecker {
     if (name === 'PutSecretValue' && call.secret === STATE) this.#onStateWrite(call, run)
     // Exception "late-hook": a hook of a run that was taken over can still finish.
     if (this.facts.writerOf(region) !== pid) return
-    if (name === 'before-change' && !this.#stoppedAt.has(region))
+    if (name === 'before-change' && !this.#states.get(region)?.changing?.stopped)
       this.fail(8, `run ${pid} stops ${region}, whose state doesn't say so`)
     const isChange = isHook(call) || (HSM_WRITES.includes(name) && !isAdminName(call.user))
     if (isChange && run.command === 'failback' && this.#needsNoFailback(region, run))
@@ -108,23 +108,23 @@ export class StageChecker {
       this.#wasOverwritten.set(region, !includesCredentials(recorded, published))
       this.#hadPublishedNothing.set(region, published.length === 0)
     }
-    if (!after.changing?.stopped) this.#stoppedAt.delete(region)
+    const isStopping = after.changing?.stopped && !before?.changing?.stopped
+    if (isStopping && this.#works(region)) {
+      this.#requireAllowed(region, run)
+      if (before?.changing?.owesAfterChange) this.#requireReasonToStop(region, run, after)
+    }
+    if (!after.changing?.owesAfterChange) this.#stoppedAt.delete(region)
     else if (!this.#stoppedAt.has(region)) {
       this.#requireOneStage(region, run)
-      if (!this.#isOnlyRestart(run, before, after) && this.#works(region))
-        this.#requireAllowed(region, run)
       this.#stoppedAt.set(region, this.world.time.now())
     }
   }
 
-  /**
-   * Tells whether applications keep running, although the state says that `after-change` is owed.
-   */
-  #isOnlyRestart({ restart }: StartedCommand, before: State | undefined, after: State): boolean {
-    const { alternate, hooks } = this.world.settings
-    return restart
-      ? !hooks['before-change']
-      : alternate && after.lastPublished !== before?.lastPublished
+  /** Checks that a run doesn't stop a Region that works only because it owes `after-change`. */
+  #requireReasonToStop(region: string, run: StartedCommand, after: State): void {
+    const next = this.world.credentialsOf(region, after.changing?.generation)
+    if (!run.restart && includesCredentials(this.world.published(region), next))
+      this.fail(9, `run ${run.process.pid} stops ${region}, which only owes after-change`)
   }
 
   #requireOneStage(region: string, { command, process: { pid } }: StartedCommand): void {
@@ -144,7 +144,9 @@ export class StageChecker {
       this.fail(9, `run ${process.pid} is a failover, and stops ${region}, which works`)
     // A returning Region has no traffic yet.
     if (command === 'failback' && this.failovers.mayBeLostFor(run).includes(region)) return
-    const down = this.world.settings.regions.find((other) => this.#isDown(other, run))
+    const down = this.world.settings.regions.find(
+      (other) => other !== region && this.#isDown(other, run),
+    )
     if (down === undefined) return
     const [plan] = plans.slice(-1)
     const firstLines = plan ? drawLines(renderPlan(plan), NO_GLOBAL_FLAGS).slice(1, 3).join() : ''

@@ -164,19 +164,35 @@ function verdictOnChange(result: CommandResult | ChangeResult): Verdict {
 }
 
 function verdictOnPause(
-  { family, plan, stopped, status }: AppliedChange,
+  { family, plan, stopped, restarted, status }: AppliedChange,
   error: LockstepError,
 ): Verdict {
   const paused = `Paused the ${CHANGE_NAMES[kindOf(plan)]} of ${family}`
   const down = formatList([...new Set([...stopped, ...regionsWhere(status, isRefusing)])])
   if (down && plan.hasApplications)
     return { tone: 'failed', text: `${paused}, and ${down} may be down` }
+  const owing = formatList(
+    status.regions.filter((region) => owesOnlyHook(region, restarted)).map(({ region }) => region),
+  )
+  if (owing)
+    return { tone: 'failed', text: `${paused}, and after-change hasn't succeeded in ${owing}` }
   return {
     tone: 'warning',
     text: isDeliberate(error)
       ? `${paused}: ${error.code === 'INTERRUPTED' ? 'it was interrupted' : error.text.headline}`
       : paused,
   }
+}
+
+/**
+ * Tells whether `after-change` has yet to succeed in a Region that isn't stopped.
+ * @param restarted where it has succeeded in this run, which the state may have failed to record
+ */
+function owesOnlyHook(
+  { region, stopped, owesAfterChange }: RegionStatus,
+  restarted: AppliedChange['restarted'],
+): boolean {
+  return owesAfterChange && !stopped && !restarted.includes(region)
 }
 
 /**
@@ -204,13 +220,16 @@ function regionsTable(result: AppliedChange): Table {
 
 /** Describes a Region's applications, as far as lockstep's hooks and logins can tell. */
 function applicationsCell(
-  { region, state, condition }: RegionStatus,
+  regionStatus: RegionStatus,
   { stopped, restarted, error }: AppliedChange,
 ): Text {
+  const { region, state, condition } = regionStatus
   // With a password that the HSMs don't have, applications would lock their user.
   if (stopped.includes(region))
     return paint('failed', hasCode(error, 'HOOK_FAILED') ? 'may be stopped' : 'must stay stopped')
   if (state === 'skipped' || state === 'lost') return 'not touched'
+  if (owesOnlyHook(regionStatus, restarted) && !isRefusing(condition))
+    return paint('warning', 'restart unfinished')
   const hook = restarted.includes(region) ? 'restarted, ' : ''
   if (condition === 'cold') return `${hook}no HSMs`
   if (condition === 'works') return `${hook}login works`

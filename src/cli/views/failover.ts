@@ -78,7 +78,13 @@ export function failbackView(verbose = false): ResultView<FailbackResult> {
 }
 
 /** Says whether a family works in a Region. People rely on this line to move their traffic. */
-export function verdictOnRemaining({ region, condition }: RemainingRegion): Verdict {
+export function verdictOnRemaining({
+  region,
+  condition,
+  owesAfterChange,
+}: RemainingRegion): Verdict {
+  if (condition === 'works' && owesAfterChange)
+    return { tone: 'warning', text: `${region} works, but after-change hasn't succeeded there yet` }
   const { tone, text } = CONDITION_VERDICTS[condition]
   return { tone, text: `${region} ${text}` }
 }

@@ -149,9 +149,9 @@ function downtimeOf(
   // already.
   const isUnsure = password === 'current' && !restartsAll
   if (stops && canStop) return isUnsure ? 'maybe-by-hook' : 'by-hook'
+  if (isDegraded && canStop) return 'maybe-by-hook'
   if (awaitsHook) return 'restart'
   if (stops && clusters.length > 0) return isUnsure ? 'maybe-by-hand' : 'by-hand'
-  if (isDegraded && canStop) return 'maybe-by-hook'
   const restarts = restartsAll || publishes.length > 0
   return restarts && hooks.includes('after-change') ? 'restart' : 'none'
 }

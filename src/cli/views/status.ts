@@ -118,6 +118,8 @@ export function findWorstProblem(status: Status): Verdict | null {
   if (state === 'unknown') return { tone: 'unknown', text: `Can't read the status in ${worst}` }
   const refusing = listRegions(({ condition }) => isRefusing(condition))
   if (refusing) return { tone: 'failed', text: `A login of ${family} was refused in ${refusing}` }
+  const owing = listRegions((region) => region.owesAfterChange)
+  if (owing) return warning(`${change}, and after-change hasn't succeeded in ${owing}`)
   if (unfinished) return warning(change)
   if (state === 'behind') return warning(`${family} is out of sync in ${worst}`)
   const withBadSecret = listRegions(({ secretErrors }) => secretErrors.length > 0)

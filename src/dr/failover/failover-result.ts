@@ -11,6 +11,7 @@ import { joinSteps } from '../../core/steps/step.js'
 import { formatList } from '../../core/text/format.js'
 import type { RunFacts } from '../../family/next-step/facts.js'
 import { nextStep } from '../../family/next-step/next-step.js'
+import { owesAfterChange } from '../../family/regions/condition.js'
 import { outageOf } from '../../family/regions/region.js'
 import {
   type Finding,
@@ -109,7 +110,9 @@ function outcomeOf(
   const runningRegions = checked.filter(({ hsmCount }) => hsmCount !== 0)
   const allWork =
     runningRegions.length > 0 &&
-    runningRegions.every((health) => checkedCondition(health) === 'works')
+    runningRegions.every(
+      (health) => checkedCondition(health) === 'works' && !owesAfterChange(health),
+    )
   return allWork && (repairs.length === 0 || !checked.some(needsRepair)) ? 'done' : 'partial'
 }
 
@@ -153,9 +156,7 @@ function stepFacts(
   const wasLeftAlone =
     change?.outcome === 'partial' &&
     brokenRegions.some(
-      (health) =>
-        checkedCondition(health) === 'stopped' ||
-        health.region?.state.document.generations.length === 0,
+      (health) => owesAfterChange(health) || health.region?.state.document.generations.length === 0,
     )
   const remedy = (error ?? needingManualFix(findings)[0])?.remedy ?? null
   const instruction =

@@ -4,10 +4,19 @@
 
 import type { RegionName } from '../../core/ids.js'
 import { rerunStep } from '../../core/io/io.js'
+import type { Credential } from '../../core/model/password.js'
 import type { Step } from '../../core/steps/step.js'
-import { CONDITIONS } from '../../family/regions/condition.js'
-import { driftedCredentials, type Region } from '../../family/regions/region.js'
-import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
+import { CONDITIONS, owesAfterChange } from '../../family/regions/condition.js'
+import {
+  driftedCredentials,
+  publishedCredentials,
+  type Region,
+} from '../../family/regions/region.js'
+import {
+  credentialsOf,
+  hasAllCredentials,
+  includesCredentials,
+} from '../../family/secrets/credentials.js'
 import type { Generation } from '../../family/state/document.js'
 import {
   desiredGeneration,
@@ -38,6 +47,8 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
     choosePasswords: (context) => choosePasswords(context, started),
     // `--retry` may show that a Region works after all.
     needsNoChange: (context, listed) => !needsFailover(context, listed, started),
+    needsOnlyRestart: (context, listed, credentials) =>
+      !started.includes(listed.region.name) && owesOnlyAfterChange(context, listed, credentials),
     remedyForUnusableRegion,
   }
 }
@@ -56,8 +67,8 @@ function choosePasswords(context: ChangeContext, started: readonly RegionName[])
 }
 
 /**
- * Tells whether a Region has just started, is stopped, or refuses its applications' password. A
- * Region whose secret has a password that lockstep didn't set is left alone.
+ * Tells whether a Region has just started, is stopped, owes `after-change`, or refuses its
+ * password. A Region whose secret has a password that lockstep didn't set is left alone.
  */
 function needsFailover(
   context: ChangeContext,
@@ -74,8 +85,21 @@ function needsFailover(
     ({ credential }) => credential && isKnownCredential(region.state.document, credential),
   )
   if (isForeign && !isConfirmedBySecret) return false
-  if (started.includes(region.name)) return true
+  if (started.includes(region.name) || owesAfterChange(listed)) return true
   return CONDITIONS[conditionInChange(context, listed)].needsRepair
+}
+
+/** Tells whether a Region owes `after-change`, but has published these passwords and accepts them. */
+function owesOnlyAfterChange(
+  context: ChangeContext,
+  listed: RegionWithUsers,
+  credentials: readonly Credential[],
+): boolean {
+  return (
+    owesAfterChange(listed) &&
+    !CONDITIONS[conditionInChange(context, listed)].needsRepair &&
+    includesCredentials(publishedCredentials(context.family.settings, listed.region), credentials)
+  )
 }
 
 /**
@@ -93,7 +117,7 @@ function generationFor(
   // Finish an interrupted change if its commands may still arrive, because going back would mean
   // waiting for them. That needs a secret, or applications might never get the new password.
   const finishesChange =
-    changing?.stopped &&
+    changing?.owesAfterChange &&
     settings.secret !== undefined &&
     inFlight.get(region.name)?.generation === changing.generation
   const preferred = finishesChange

@@ -24,7 +24,7 @@ import type { FamilyContext } from '../../family/context/family.js'
 import { countKeys } from '../../family/keys/compare-keys.js'
 import { deliverPasswordStep } from '../../family/next-step/delivery.js'
 import type { Condition } from '../../family/regions/condition.js'
-import { CONDITIONS } from '../../family/regions/condition.js'
+import { CONDITIONS, owesAfterChange } from '../../family/regions/condition.js'
 import { startedClusters } from '../../family/regions/targets.js'
 import { type Finding, sortBySeverity } from '../../family/results/findings.js'
 import type { Outage } from '../../family/state/document.js'
@@ -36,6 +36,8 @@ import { createClusterSteps } from './start-plan.js'
 /** A Region's result in a failover. */
 export interface RemainingRegion extends RecoveredRegion {
   readonly condition: Condition
+  /** Whether the family has an `after-change` hook, which has yet to succeed here. */
+  readonly owesAfterChange: boolean
   readonly findings: readonly Finding[]
   /** If the Region has only backups, the steps with AWS's commands that create its cluster. */
   readonly create: readonly Step[]
@@ -95,11 +97,14 @@ export async function recordOutage(
   return { listed, stateError: (await catchExpected(written)) ?? undefined }
 }
 
-/** Tells whether a Region is stopped, refuses its password, or could be stopped by another run. */
+/**
+ * Tells whether a Region is stopped, owes `after-change`, refuses its password, or could be stopped
+ * by another run.
+ */
 export function needsRepair(health: RegionHealth): boolean {
   // Even a Region that works needs its lease taken, so that the other run can't stop it later.
   const isInUse = health.findings.has('IN_USE')
-  return isInUse || CONDITIONS[checkedCondition(health)].needsRepair
+  return isInUse || owesAfterChange(health) || CONDITIONS[checkedCondition(health)].needsRepair
 }
 
 /**
@@ -115,6 +120,8 @@ export function summarizeRegion(
   return {
     region: health.name,
     condition,
+    owesAfterChange:
+      owesAfterChange(health) && Boolean(health.family.settings.hooks['after-change']),
     works: CONDITIONS[condition].works,
     workedAt: health.workedAt,
     started,

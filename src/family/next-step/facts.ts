@@ -73,7 +73,7 @@ export interface AdviceInputs extends RunFacts {
   readonly refusing: readonly RegionName[]
   /** The Regions that didn't answer, and so may be lost. */
   readonly unreachable: readonly RegionName[]
-  /** Whether any Region's condition calls for a repair. */
+  /** Whether any Region's condition calls for a repair, or it owes `after-change`. */
   readonly isAnyBroken: boolean
   /** Whether a run that may still be at work has a lease. */
   readonly isInUse: boolean
@@ -109,7 +109,9 @@ export function adviceInputs(
     status,
     refusing: regionsWhere(status, isRefusing),
     unreachable: regionsWhere(status, (condition) => condition === 'unreachable'),
-    isAnyBroken: status.regions.some(({ condition }) => CONDITIONS[condition].needsRepair),
+    isAnyBroken: status.regions.some(
+      ({ condition, owesAfterChange }) => CONDITIONS[condition].needsRepair || owesAfterChange,
+    ),
     isInUse: regions.some(({ state }) => liveLease(state.document, family.clock.now())),
     requiredChanges: facts.requiredChanges ?? [],
     foreignStateError,

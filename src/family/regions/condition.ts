@@ -9,7 +9,7 @@ import { Skip } from '../../core/model/skip.js'
 import type { UserListing } from '../../hsm/api/hsm-client.js'
 import { canLogIn, mayTryLogin } from '../../hsm/users/listed-users.js'
 import type { FamilySettings } from '../settings/settings.js'
-import { countsAsStopped } from '../state/document.js'
+import { countsAsStopped, isAfterChangeOwed } from '../state/document.js'
 import { wasRefused } from '../state/refusals.js'
 import { publishedCredentials, type Region } from './region.js'
 
@@ -87,6 +87,14 @@ export function conditionOf(
 /** Tells whether a Region's state says that its applications are stopped. */
 export function isStopped({ region }: { readonly region: Region }): boolean {
   return countsAsStopped(region.state.document)
+}
+
+/**
+ * Tells whether a Region's state says that `after-change` has yet to succeed there. Unless the
+ * Region is also stopped, that has no bearing on its condition, which its logins decide.
+ */
+export function owesAfterChange({ region }: { readonly region: Region | null }): boolean {
+  return region !== null && isAfterChangeOwed(region.state.document)
 }
 
 /** Tells whether any HSM is known to refuse a published password. */

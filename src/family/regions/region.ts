@@ -10,14 +10,16 @@ import { credentialsOf, includesCredential } from '../secrets/credentials.js'
 import type { PublishedSecret } from '../secrets/published-secret.js'
 import type { FamilySettings } from '../settings/settings.js'
 import { type PasswordName, rulesOfLastDecision } from '../state/decisions.js'
-import type { Outage } from '../state/document.js'
+import { isAfterChangeOwed, type Outage, type RegionState } from '../state/document.js'
 import {
   awaitsDecidedChange,
   desiredGeneration,
   generationById,
   type History,
+  hasCredential,
   isKnownCredential,
   mergeHistories,
+  wasVerified,
 } from '../state/history.js'
 import { currentOutage } from '../state/outages.js'
 import type { StoredState } from '../state/stored-state.js'
@@ -131,23 +133,44 @@ export function desiredPasswordName(regions: readonly Region[]): PasswordName {
 
 /**
  * Tells whether setting these passwords replaces one that a Region's applications have, so that
- * they must stop first.
+ * they must stop first. While `after-change` is owed, some applications may still have the other
+ * alternating user, so both users count as in use.
  * @param published the passwords that the applications have
  */
 export function replacesPublishedPassword(
-  region: Pick<Region, 'secrets'>,
+  region: Region,
   published: readonly Credential[],
   next: readonly Credential[],
 ): boolean {
-  const isReplaced = published.some(
-    (credential) =>
-      next.some(({ user }) => sameUser(user, credential.user)) &&
-      !includesCredential(next, credential),
-  )
+  const { document } = region.state
+  const isReplaced = next.some((credential) => {
+    if (published.some(({ user }) => sameUser(user, credential.user)))
+      return !includesCredential(published, credential)
+    return (
+      isAfterChangeOwed(document) && !isInUseDuringSwitch(document, region.clusters, credential)
+    )
+  })
   // If lockstep can't see a user's password, assume that the applications have a different one.
   const isUnpublished =
     published.length < next.length || region.secrets.some(({ credential }) => credential === null)
   return isReplaced || isUnpublished
+}
+
+/**
+ * Tells whether applications may be logged in with this very password while `after-change` is owed:
+ * it's either the one that they're switching to, or the one that was last verified for its user.
+ */
+export function isInUseDuringSwitch(
+  state: RegionState,
+  clusters: readonly Pick<Cluster, 'clusterId'>[],
+  credential: Credential,
+): boolean {
+  const { changing } = state
+  if (!changing?.owesAfterChange || changing.stopped) return false
+  return (
+    hasCredential(generationById(state, changing.generation), credential) ||
+    clusters.some(({ clusterId }) => wasVerified(state, clusterId, credential))
+  )
 }
 
 /**
@@ -163,7 +186,7 @@ export function driftedCredentials(
 ): Credential[] {
   const { clusters, lastPublished, changing } = region.state.document
   const isVerified = region.clusters.some(({ clusterId }) => clusters[clusterId]?.verifiedAt)
-  const isPublishing = changing?.stopped && changing.generation === lastPublished
+  const isPublishing = changing?.owesAfterChange && changing.generation === lastPublished
   if (!isVerified && (lastPublished === null || isPublishing)) return []
   return publishedCredentials(settings, region).filter(
     (credential) => !isKnownCredential(history, credential),

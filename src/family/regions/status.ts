@@ -13,6 +13,7 @@ import type { UnfinishedChangeKind } from '../state/document.js'
 import {
   countsAsStopped,
   type Generation,
+  isAfterChangeOwed,
   type RegionState,
   userRecord,
 } from '../state/document.js'
@@ -124,10 +125,10 @@ export interface RegionStatus {
    * they get no password.
    */
   readonly published: GenerationStatus | 'other' | null
-  /**
-   * Whether a change counts the applications as stopped, so that `after-change` still has to run.
-   */
+  /** Whether a change has stopped the applications, and hasn't started them again. */
   readonly stopped: boolean
+  /** Whether the family has an `after-change` hook, which has yet to succeed here. */
+  readonly owesAfterChange: boolean
   /** The code of the error that paused the change in this Region, if any. */
   readonly pausedBy: string | null
   /** The lease of a run that may still be at work in the Region. */
@@ -278,6 +279,7 @@ export function regionStatus(
     error: null,
     published: describePublished(settings, region, history),
     stopped: countsAsStopped(document),
+    owesAfterChange: isAfterChangeOwed(document) && settings.hooks['after-change'] !== undefined,
     pausedBy: document.changing?.error?.toString() ?? null,
     inUse: leaseStatus(liveLease(document, clock.now())),
     killed: leaseStatus(killedLease(document, clock.now())),
@@ -301,6 +303,7 @@ function unreadRegionStatus(region: RegionName, error: LockstepError | null): Re
     error,
     published: null,
     stopped: false,
+    owesAfterChange: false,
     pausedBy: null,
     inUse: null,
     killed: null,

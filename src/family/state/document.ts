@@ -112,8 +112,14 @@ const changingSchema = z.strictObject({
   /** Tells a rotation or rollback from a repair that sets the same generation again. */
   kind: z.enum(['rotate', 'rollback', 'repair']),
   generation: id,
-  /** Whether the applications count as stopped, so that `after-change` must still run. */
+  /** Whether the applications count as stopped, because their password is replaced or refused. */
   stopped: z.boolean(),
+  /**
+   * Whether `after-change` has yet to succeed. That is always so while `stopped` is. By itself, it
+   * means that the applications' passwords still work, as when they switch to the other alternating
+   * user. They're probably running then, but a restart that was cut short may have left them down.
+   */
+  owesAfterChange: z.boolean(),
   /** The code of the error at which the last run paused. A later release may have further codes. */
   error: untrustedText.optional(),
 })
@@ -290,6 +296,11 @@ export function setUserRecord(
 /** Tells whether a state counts its Region's applications as stopped. */
 export function countsAsStopped({ changing }: RegionState): boolean {
   return changing?.stopped ?? false
+}
+
+/** Tells whether a state says that `after-change` has yet to succeed in its Region. */
+export function isAfterChangeOwed({ changing }: RegionState): boolean {
+  return changing !== null && (changing.stopped || changing.owesAfterChange)
 }
 
 /** Returns a `lease` or an `inFlight`, or null if it has expired. */

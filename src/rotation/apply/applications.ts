@@ -9,7 +9,7 @@ import {
 } from '../../core/errors/errors.js'
 import { formatDuration } from '../../core/text/format.js'
 import { HookFailure } from '../../family/context/hooks.js'
-import { isStopped } from '../../family/regions/condition.js'
+import { isStopped, owesAfterChange } from '../../family/regions/condition.js'
 import {
   appIdentitiesOf,
   credentialFor,
@@ -18,7 +18,7 @@ import {
 import type { HookName } from '../../family/settings/settings.js'
 import { affectsApplications, rulesOf } from '../model/change-rules.js'
 import { regionNames } from '../plan/stages.js'
-import type { RegionGoal } from './goal.js'
+import { awaitsRestart, type RegionGoal } from './goal.js'
 import { logInAgain, requireUnlocked } from './health-checks.js'
 import { shareKeysAgain } from './keys.js'
 import { publish } from './publish.js'
@@ -46,10 +46,10 @@ export async function renewAwsCredentials(
   { family, kind }: Pick<StageRun, 'family' | 'kind'>,
   goals: readonly RegionGoal[],
 ): Promise<void> {
-  const isUrgent = rulesOf(kind).isEmergency || goals.some(isStopped)
+  const isUrgent = rulesOf(kind).isEmergency || goals.some(awaitsRestart)
   const stopsWorking = goals.some(
     (goal) =>
-      goal.marksStopped && goal.clusters.length > 0 && !goal.wasRefusing && !isStopped(goal),
+      goal.downtime === 'stop' && goal.clusters.length > 0 && !goal.wasRefusing && !isStopped(goal),
   )
   if (!stopsWorking && family.settings.hooks['after-change'] === undefined) return
   for (const { region } of goals) {
@@ -108,11 +108,11 @@ export async function stopApplications(
 export async function startApplications(stage: StageRun, toPublish = stage.goals): Promise<void> {
   const { family, goals, kind, retries } = stage
   await inEachRegion(stage, toPublish, { phase: 'publish' }, (goal) => publish(stage, goal))
-  const stopped = goals.filter(isStopped)
-  for (const goal of stopped) await inEachRegion(stage, [goal], null, () => restart(stage, goal))
+  const toRestart = goals.filter(owesAfterChange)
+  for (const goal of toRestart) await inEachRegion(stage, [goal], null, () => restart(stage, goal))
   // Repeat failed hooks only after every Region has had its first try, so that a hook that keeps
   // failing doesn't hold up the other Regions.
-  for (const goal of stopped) await repeatFailedHook(stage, goal)
+  for (const goal of toRestart) await repeatFailedHook(stage, goal)
   retries.disable(regionNames(goals))
 
   // Applications that have restarted with an old password lock their user. Logging in again reveals
@@ -122,7 +122,7 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
       clusters.length > 0 && hasAllCredentials(family.settings, credentials),
   )
   const toTry = testable.filter(
-    (goal) => affectsApplications(kind) && (stopped.includes(goal) || isBeingChanged(goal)),
+    (goal) => affectsApplications(kind) && (toRestart.includes(goal) || isBeingChanged(goal)),
   )
   await inEachRegion(stage, toTry, { phase: 'login-again' }, (goal) => logInAgain(stage, goal))
   await inEachRegion(stage, testable, null, (goal) => reshareKeysAndRecord(stage, goal))
@@ -157,7 +157,7 @@ async function repeatFailedHook(stage: StageRun, goal: RegionGoal): Promise<void
   }
 }
 
-/** Runs `after-change` if a Region needs it, and records that the Region is no longer stopped. */
+/** Runs `after-change` if a Region needs it, and records that it's no longer owed. */
 async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
   const { family, progress } = stage
   const region = goal.region.name

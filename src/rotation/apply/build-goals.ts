@@ -215,10 +215,12 @@ function buildGoal(
       needsDelivery || losesService(plan, probedRegion, logins.credentials, credentials),
     hasStopHook: Boolean(settings.hooks['before-change']),
   })
-  // A login can replace a write only if the utility addresses single HSMs. A login on a whole
-  // cluster doesn't show that each of its HSMs has the password.
-  const trustedLogins =
-    capabilitiesOf(plan.sessions.client.utility).target === 'HSM' ? logins.results : []
+  const needsOnlyRestart =
+    logins.isAccepted && kind.needsOnlyRestart(plan, probedRegion, credentials)
+  // A login on a whole cluster doesn't show that each of its HSMs has the password. So it replaces
+  // the write only if an earlier run has made that write, and has got as far as `after-change`.
+  const isByHsm = capabilitiesOf(plan.sessions.client.utility).target === 'HSM'
+  const trustedLogins = isByHsm || needsOnlyRestart ? logins.results : []
   return {
     region,
     clusters,
@@ -235,7 +237,8 @@ function buildGoal(
     stateBefore,
     wasRefusing: logins.results.some(({ accepted }) => accepted.length === 0),
     inactiveUsersToSet: inactiveUsersToSet(plan, kind, regionPlan, credentials),
-    marksStopped: downtime !== 'none',
+    downtime,
+    needsOnlyRestart,
     accepted: [...acceptedByWholeClusters(logins), ...desiredPasswords.confirmed],
     needsOnlyLogin: (target, credential) =>
       trustedLogins.some(

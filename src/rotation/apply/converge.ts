@@ -17,7 +17,7 @@ import type { ChangeRequest, ChangeResult } from '../model/change.js'
 import type { GivenPasswords } from '../model/change-context.js'
 import { conditionInChange, losesService } from '../model/change-context.js'
 import { rulesOf } from '../model/change-rules.js'
-import { expectedStages, type Plan } from '../plan/plan.js'
+import { type Plan, regionsToWrite } from '../plan/plan.js'
 import { bakeTimeOf, regionNames, requirePausable, stagesOf } from '../plan/stages.js'
 import { AdminWriter } from './admin-writer.js'
 import {
@@ -28,7 +28,7 @@ import {
 } from './applications.js'
 import { buildGoals } from './build-goals.js'
 import type { RegionGoal } from './goal.js'
-import { wasStopped } from './goal.js'
+import { awaitsRestart, wasStopped } from './goal.js'
 import {
   bake,
   hasFreshLogin,
@@ -150,7 +150,7 @@ async function prepare(
 
   const Writer = rulesOf(kind).subject === 'admins' ? AdminWriter : HsmWriter
   const writer = new Writer(family, stages.flat(), sessions, guard, leases, retries)
-  await writer.logInAdmins(clustersOf(stages.flat()))
+  await writer.logInAdmins(clustersOf(stages.flat().filter((goal) => !goal.needsOnlyRestart)))
   await renewAwsCredentials(plan, stages[0] ?? [])
   await leases.confirmForStage()
   requireNoOtherFamilyBlocker(request, stages[0] ?? [])
@@ -166,7 +166,7 @@ async function prepare(
 function openAdminSessions(plan: Plan): void {
   const { sessions } = plan
   if (capabilitiesOf(sessions.client.utility).copyReplacesPassword) return
-  for (const { clusters } of expectedStages(plan).flat()) {
+  for (const { clusters } of regionsToWrite(plan)) {
     for (const { targets } of clusters) sessions.get('admin', targets).catch(() => undefined)
   }
 }
@@ -229,7 +229,7 @@ function requireNoPause({ family, request }: Run, goals: readonly RegionGoal[]):
  */
 function requireNoOtherFamilyBlocker(request: ChangeRequest, goals: readonly RegionGoal[]): void {
   const blocker = request.otherFamilyBlocker?.()
-  if (blocker && !goals.some(isStopped)) throw new LockstepError('UNFINISHED_CHANGE', blocker)
+  if (blocker && !goals.some(awaitsRestart)) throw new LockstepError('UNFINISHED_CHANGE', blocker)
 }
 
 /**
@@ -264,10 +264,10 @@ async function prepareLaterStage(stage: StageRun): Promise<void> {
  * passwords on the HSMs. The state is written first, so that a kill can't lose a password.
  */
 async function stopAndSet(stage: StageRun): Promise<void> {
-  // Retry failed AWS calls only if applications are stopped already. Otherwise fail now, since
+  // Retry failed AWS calls only if applications are waiting already. Otherwise fail now, since
   // another Region could go down while we wait, and we would then stop this one too.
-  enableRetriesIfStopped(stage)
-  await recordBegin(stage).finally(() => enableRetriesIfStopped(stage))
+  enableRetriesIfWaiting(stage)
+  await recordBegin(stage).finally(() => enableRetriesIfWaiting(stage))
   await stopApplicationsAndCheckSessions(stage, stage.goals)
   // Set the inactive user first. Once the applications' password is verified, we can no longer tell
   // that the cluster came from a backup.
@@ -277,8 +277,8 @@ async function stopAndSet(stage: StageRun): Promise<void> {
   await shareKeys(stage)
 }
 
-function enableRetriesIfStopped({ goals, retries }: StageRun): void {
-  if (goals.some(isStopped)) retries.enable(regionNames(goals))
+function enableRetriesIfWaiting({ goals, retries }: StageRun): void {
+  if (goals.some(awaitsRestart)) retries.enable(regionNames(goals))
 }
 
 /**
@@ -318,7 +318,7 @@ async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<vo
   const canStop = stage.family.settings.hooks['before-change'] !== undefined
   if (running.length === 0 || !isBlocked || !canStop) throw failure
 
-  await recordStop(stage, running).finally(() => enableRetriesIfStopped(stage))
+  await recordStop(stage, running).finally(() => enableRetriesIfWaiting(stage))
   await stopApplicationsAndCheckSessions(stage, running)
   await setPasswords(stage)
 }

@@ -1,9 +1,11 @@
 import type { Credential } from '../../core/model/password.js'
+import { isStopped, owesAfterChange } from '../../family/regions/condition.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import type { Generation, RegionState, UnfinishedChangeKind } from '../../family/state/document.js'
 import { countsAsStopped } from '../../family/state/document.js'
 import type { Target } from '../../hsm/api/target.js'
 import type { ConfirmedCredential, RegionWithUsers } from '../model/change-context.js'
+import type { Downtime } from '../model/downtime.js'
 import type { InactiveUser } from '../plan/inactive-user.js'
 
 /** A Region's goal: the passwords that the run must set there, and what it found at the start. */
@@ -36,11 +38,10 @@ export interface RegionGoal extends RegionWithUsers {
   readonly stateBefore: RegionState
   /** Whether a whole cluster refused one of the `published` passwords when the run began. */
   readonly wasRefusing: boolean
-  /**
-   * Whether the Region is marked as stopped before its passwords are set, so that the family's
-   * hooks run. See `chooseDowntime`.
-   */
-  readonly marksStopped: boolean
+  /** What the applications need. For `stop`, the Region is marked before its passwords are set. */
+  readonly downtime: Downtime
+  /** Whether the run only makes up for an owed `after-change`. See `ChangeKind.needsOnlyRestart`. */
+  readonly needsOnlyRestart: boolean
   /**
    * The passwords that were accepted at the start of the run. The state records only those whose
    * `clusterId` is in this Region.
@@ -50,6 +51,14 @@ export interface RegionGoal extends RegionWithUsers {
    * Tells whether a target should have this password already, so that a login replaces the write.
    */
   needsOnlyLogin(target: Target, credential: Credential): boolean
+}
+
+/**
+ * Tells whether a Region's applications are waiting for `after-change`, so that going on can only
+ * help them. That isn't so if they may be running, and this run is about to stop them.
+ */
+export function awaitsRestart(goal: RegionGoal): boolean {
+  return isStopped(goal) || (owesAfterChange(goal) && goal.downtime !== 'stop')
 }
 
 /** Tells whether an earlier run had left a Region stopped when this run began. */

@@ -8,6 +8,7 @@ import type { Credential } from '../../core/model/password.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import { type FailedLogin, hasRefused, loginRefusedError } from '../../family/logins/login.js'
 import type { LoginGuard } from '../../family/logins/login-guard.js'
+import { isInUseDuringSwitch } from '../../family/regions/region.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import { includesCredential } from '../../family/secrets/credentials.js'
 import type { FamilySettings } from '../../family/settings/settings.js'
@@ -319,7 +320,7 @@ export class HsmWriter {
    */
   #warnIfNotStopped({ cluster, target, credential }: Write): void {
     const { settings, io } = this.family
-    if (!this.goalOf(cluster).marksStopped || !settings.hooks['before-change']) return
+    if (this.goalOf(cluster).downtime !== 'stop' || !settings.hooks['before-change']) return
     const message = `${credential.user.name} is still logged in on ${formatTarget(target)} after before-change. That would block a new password.`
     io.report({ type: 'warning', message })
   }
@@ -360,7 +361,8 @@ export class HsmWriter {
     if (hasRefused(cluster, credential, target)) return false
     return (
       includesCredential(published, credential) ||
-      wasVerified(stateBefore, cluster.clusterId, credential)
+      wasVerified(stateBefore, cluster.clusterId, credential) ||
+      isInUseDuringSwitch(stateBefore, [cluster], credential)
     )
   }
 

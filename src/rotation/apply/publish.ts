@@ -12,7 +12,10 @@ import { recordPublish } from './state-writes.js'
 const VISIBLE_WITHIN_MS = 60_000
 const POLL_MS = 500
 
-/** Writes the passwords that were set in a Region to its applications' secrets. */
+/**
+ * Writes the passwords that were set in a Region to its applications' secrets. If the applications
+ * must restart, it first records that `after-change` is owed.
+ */
 export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> {
   const { retries, leases, progress } = stage
   const { region, credentials, published } = goal
@@ -20,7 +23,8 @@ export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> 
   const refresh = () => settleAll(region.secrets.map((secret) => secret.refresh()))
   await retries.withBackoff(region.name, refresh)
   const outdated = region.secrets.filter((secret) => !secret.hasOneOf(credentials))
-  if (outdated.length === 0 && includesCredentials(published, credentials)) return
+  const isPublished = outdated.length === 0 && includesCredentials(published, credentials)
+  if (isPublished && goal.downtime !== 'restart') return
 
   await recordPublish(stage, goal)
   progress.needNoRestart.delete(region.name)

@@ -9,7 +9,7 @@ import { readAdminPasswords, requireNoAdminPassword } from '../../family/logins/
 import { includesCredentials } from '../../family/secrets/credentials.js'
 import { type GivenPasswords, storedHistory } from '../model/change-context.js'
 import { allPublishedCredentials } from '../model/current-passwords.js'
-import { expectedStages, type Plan } from '../plan/plan.js'
+import { type Plan, regionsToWrite } from '../plan/plan.js'
 
 /**
  * Reads the admins' passwords and the users' given ones, prompting if needed.
@@ -23,8 +23,7 @@ export async function readPasswords(
   const { family, regions, sources } = plan
   const region = regions[0]?.region.name
   const adminPasswords: Secret[] = []
-  const changedRegions = expectedStages(plan).flat()
-  for (const { cluster, adminState } of changedRegions.flatMap(({ listings }) => listings))
+  for (const { cluster, adminState } of regionsToWrite(plan).flatMap(({ listings }) => listings))
     adminPasswords.push(...(await readAdminPasswords(family, cluster, adminState)))
   const current =
     alreadyRead.current ?? (await readCredentials(family, sources.current, 'current', region))

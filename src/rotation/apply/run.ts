@@ -2,7 +2,7 @@ import { catchExpected, type LockstepError, settleAll } from '../../core/errors/
 import type { ClusterId, RegionName } from '../../core/ids.js'
 import type { PhaseScope } from '../../core/io/io.js'
 import type { LoginGuard } from '../../family/logins/login-guard.js'
-import { isStopped } from '../../family/regions/condition.js'
+import { owesAfterChange } from '../../family/regions/condition.js'
 import type { Finding } from '../../family/results/findings.js'
 import { includesCredentials } from '../../family/secrets/credentials.js'
 import type { RegionWithUsers } from '../model/change-context.js'
@@ -40,7 +40,7 @@ interface RunProgress {
   readonly ended: RegionGoal[]
   /**
    * The Regions that don't need `after-change`: neither `before-change` nor a new secret has
-   * reached them, or `after-change` has already run. Their states may still say `stopped`, which is
+   * reached them, or `after-change` has already run. Their states may still say otherwise, since they're
    * written in advance.
    */
   readonly needNoRestart: Set<RegionName>
@@ -80,7 +80,7 @@ export function initialProgress(
 ): RunProgress {
   // Without `before-change`, a person may have stopped any Region's applications.
   const running = family.settings.hooks['before-change']
-    ? regions.filter((regionPlan) => !isStopped(regionPlan))
+    ? regions.filter((regionPlan) => !owesAfterChange(regionPlan))
     : []
   return {
     begun: new Map(),

@@ -10,6 +10,8 @@ import { UntrustedText } from '../../core/text/printable.js'
 import { historyOf } from '../../family/regions/region.js'
 import { isUpToDate } from '../../family/regions/status.js'
 import {
+  countsAsStopped,
+  isAfterChangeOwed,
   type RegionState,
   setUserRecord,
   type UnfinishedChange,
@@ -57,7 +59,7 @@ export function recordBegin(stage: StageRun): Promise<void> {
  */
 export function recordStop(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
   return updateEach(stage, goals, (draft, goal) => {
-    draft.changing = changingTo(goal, { stopped: true })
+    draft.changing = changingTo(goal, { stopped: true, owesAfterChange: true })
   })
 }
 
@@ -77,15 +79,15 @@ export function recordInactive(
 }
 
 /**
- * Records that a Region's secrets are about to be written. If this run is killed then, `stopped`
- * makes the next run restart the applications. Admins have no applications to restart.
+ * Records that a Region's secrets are about to be written. If this run is killed then,
+ * `owesAfterChange` makes the next run restart the applications. Admins have no applications.
  */
 export function recordPublish(stage: StageRun, goal: RegionGoal): Promise<void> {
-  const stopped = affectsApplications(stage.kind)
-  if (stopped) stage.retries.enable([goal.region.name])
+  const owesAfterChange = affectsApplications(stage.kind)
+  if (owesAfterChange) stage.retries.enable([goal.region.name])
   return updateEach(stage, [goal], (draft) => {
     draft.lastPublished = goal.generation.id
-    draft.changing = changingTo(goal, { stopped })
+    draft.changing = changingTo(goal, { stopped: countsAsStopped(draft), owesAfterChange })
   })
 }
 
@@ -97,7 +99,7 @@ export function recordRestart(stage: StageRun, goal: RegionGoal): Promise<void> 
   return updateEach(stage, [goal], (draft) => {
     markVerified(draft, stage, goal)
     if (!goal.isRestartOnlyUndo) draft.lastPublished = goal.generation.id
-    draft.changing = changingTo(goal, { stopped: false })
+    draft.changing = changingTo(goal, { stopped: false, owesAfterChange: false })
   })
 }
 
@@ -141,7 +143,7 @@ export function recordRelease(
     // A write whose answer was lost may have marked applications as stopped that nothing has
     // touched.
     if (run.progress.needNoRestart.has(region) && draft.lastPublished === goal.publishedId)
-      draft.changing.stopped = false
+      draft.changing = { ...draft.changing, stopped: false, owesAfterChange: false }
     // Once a cluster is marked as verified, an unknown password in the secret counts as set by a
     // person, and stops a repair (see `driftedCredentials`). So don't mark any while the
     // applications still have a password from before lockstep.
@@ -184,9 +186,9 @@ function markEnded(draft: RegionState, { history }: Run, endedAt: string | undef
 /** Returns the state's `changing` for a Region that is on its way to a goal. */
 function changingTo(
   goal: RegionGoal,
-  { stopped }: Pick<UnfinishedChange, 'stopped'>,
+  marks: Pick<UnfinishedChange, 'stopped' | 'owesAfterChange'>,
 ): UnfinishedChange {
-  return { kind: goal.changingKind, generation: goal.generation.id, stopped }
+  return { kind: goal.changingKind, generation: goal.generation.id, ...marks }
 }
 
 /**
@@ -218,7 +220,9 @@ function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
   storeDecision(draft, run, goal)
   if (goal.published.every((credential) => hasCredential(firstAdopted, credential)))
     draft.lastPublished ??= firstAdopted?.id ?? null
-  draft.changing = changingTo(goal, { stopped: goal.marksStopped })
+  const stopped = goal.downtime === 'stop'
+  const owesAfterChange = stopped || isAfterChangeOwed(draft)
+  draft.changing = changingTo(goal, { stopped, owesAfterChange })
   // Record which passwords the clusters have just accepted. With `alternate`, a rollback can then
   // return to a user whose applications are still logged in, and so block a write.
   for (const { clusterId } of goal.region.clusters) {

@@ -4,13 +4,14 @@
 import { catchExpected, LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
-import { isStopped } from '../../family/regions/condition.js'
+import { isStopped, owesAfterChange } from '../../family/regions/condition.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import {
   credentialsOf,
   hasAllCredentials,
   includesCredentials,
 } from '../../family/secrets/credentials.js'
+import { isAfterChangeOwed } from '../../family/state/document.js'
 import {
   fallbackGeneration,
   generationById,
@@ -64,9 +65,10 @@ async function prepareUndo(
   stage: StageRun,
 ): Promise<{ goals: RegionGoal[]; errors: LockstepError[] }> {
   const { family, leases } = stage
-  const allowedGoals = stage.goals
-    .filter(isStopped)
-    .flatMap((goal) => undoGoalOf(stage, goal) ?? restartGoalOf(stage, goal) ?? [])
+  const waiting = stage.goals.filter(needsUndo)
+  const allowedGoals = waiting.flatMap(
+    (goal) => undoGoalOf(stage, goal) ?? restartGoalOf(stage, goal) ?? [],
+  )
   async function prepareRegion(region: RegionName): Promise<void> {
     await leases.confirm([region])
     await leases.recordInFlightWrites([region])
@@ -78,10 +80,9 @@ async function prepareUndo(
   const goals = allowedGoals.filter((_, index) => results[index] === undefined)
   // Without a secret, all Regions may get their password from one place. So once an HSM may have
   // the new password, none goes back alone.
-  const stopped = stage.goals.filter(isStopped)
   const isAllOrNothing =
-    family.settings.secret === undefined && stopped.some((goal) => mayHaveSentWrite(stage, goal))
-  if (isAllOrNothing && goals.length < stopped.length) return { goals: [], errors }
+    family.settings.secret === undefined && waiting.some((goal) => mayHaveSentWrite(stage, goal))
+  if (isAllOrNothing && goals.length < waiting.length) return { goals: [], errors }
 
   // A Region that has to wait for an in-flight write comes last, so that it doesn't hold up the
   // others.
@@ -89,6 +90,16 @@ async function prepareUndo(
     return earliestSafeWriteAt(stage, region.state.document, credentials)
   }
   return { goals: goals.toSorted((a, b) => readyAt(a) - readyAt(b)), errors }
+}
+
+/**
+ * Tells whether a failed stage leaves a Region's applications waiting for a restart. If the stage
+ * was only finishing an earlier run's switch of users, there is nothing to go back to, and a
+ * restart would give applications a user whose keys may not be shared.
+ */
+function needsUndo(goal: RegionGoal): boolean {
+  const isFinishing = goal.generation.id === goal.region.state.document.lastPublished
+  return isStopped(goal) || (owesAfterChange(goal) && !isFinishing)
 }
 
 /** Returns the goal that restores one Region's old password, or null if that isn't allowed. */
@@ -125,7 +136,7 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
     ...goal,
     generation,
     credentials,
-    marksStopped: true,
+    downtime: 'stop',
     needsOnlyLogin,
     inactiveUsersToSet: [],
   }
@@ -185,7 +196,7 @@ async function undo(failedStage: StageRun, goal: RegionGoal): Promise<void> {
   // If nothing was written, don't even read secrets that had this password when the run began.
   const isIntact =
     !needsWrite &&
-    !wasStopped(goal) &&
+    !isAfterChangeOwed(goal.stateBefore) &&
     goal.region.secrets.every((secret) => secret.hasOneOf(goal.credentials))
   await startApplications(stage, isIntact || goal.isRestartOnlyUndo ? [] : [goal])
   if (progress.needNoRestart.has(goal.region.name)) progress.undone.push(goal.region.name)

@@ -9,6 +9,7 @@ export const BASE_KIND: Omit<ChangeKind, 'name' | 'choosePasswords'> = {
   requireReady() {},
   verifyCurrentPasswords: async () => [],
   needsNoChange: () => false,
+  needsOnlyRestart: () => false,
   notes: () => [],
   remedyForUnusableRegion: failoverStepIfLost,
   chooseAdvice,

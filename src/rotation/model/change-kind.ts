@@ -72,6 +72,17 @@ export interface ChangeKind {
     desiredPasswords: DesiredPasswords,
   ): boolean
 
+  /**
+   * Tells whether a Region needs nothing but the `after-change` that it owes. Logins then take the
+   * place of the writes, so that neither an admin nor a signature is needed.
+   * @param credentials the passwords that were chosen for the Region
+   */
+  needsOnlyRestart(
+    context: ChangeContext,
+    listedRegion: RegionWithUsers,
+    credentials: readonly Credential[],
+  ): boolean
+
   /** Returns this kind's notes for the plan, about what a person might not expect. */
   notes(context: ChangeContext, placeholders: GivenPasswords, sources: PasswordSources): PlanNote[]
 

@@ -157,9 +157,7 @@ export interface StageRegion {
    * password turns out to be refused.
    */
   readonly stops: boolean
-  /**
-   * Whether a failed hook has left the Region stopped, and its applications' password stays valid.
-   */
+  /** Whether an earlier run owes `after-change`, and the applications' passwords stay valid. */
   readonly awaitsHook: boolean
   /** Whether some HSMs refuse. Applications are then stopped if their logins block the repair. */
   readonly isDegraded: boolean

@@ -13,15 +13,19 @@ interface DowntimeFacts {
 }
 
 /**
- * Returns what a Region's applications need when its passwords are set:
+ * What a Region's applications need when its passwords are set:
  * - `stop`: they're stopped first, by `before-change` or a person, and started afterward.
  * - `restart`: they keep running, but `after-change` runs afterward.
- * - `none`: they keep running. If their secret gets another password, that still restarts them.
+ * - `none`: they keep running. If their secret gets another password, or an earlier run owes
+ *   `after-change`, that still restarts them.
  */
+export type Downtime = 'none' | 'restart' | 'stop'
+
+/** Returns the downtime that a kind of change causes in one Region. */
 export function chooseDowntime(
   kind: ChangeKind,
   { losesService, hasStopHook }: DowntimeFacts,
-): 'none' | 'restart' | 'stop' {
+): Downtime {
   if (!affectsApplications(kind)) return 'none'
   if (losesService) return 'stop'
   if (kind.restartsAll) return hasStopHook ? 'stop' : 'restart'

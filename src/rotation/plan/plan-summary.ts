@@ -2,7 +2,7 @@ import { accountOf } from '../../aws/arn.js'
 import type { RegionName } from '../../core/ids.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import { formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
-import { isStopped } from '../../family/regions/condition.js'
+import { isStopped, owesAfterChange } from '../../family/regions/condition.js'
 import {
   desiredPasswordName,
   historyOf,
@@ -38,6 +38,7 @@ import {
   outdatedSecrets,
   type Plan,
   type RegionPlan,
+  regionsToWrite,
   stopsApplications,
   workingRegionsToStop,
 } from './plan.js'
@@ -170,9 +171,7 @@ function summarizePlannedRegion(plan: Plan, name: RegionName): RegionSummary {
 }
 
 function summarizeStageRegion(plan: Plan, regionPlan: RegionPlan, isFirst: boolean): StageRegion {
-  const { region, clusters, plannedCredentials } = regionPlan
-  const { changing } = region.state.document
-  const published = publishedCredentials(plan.family.settings, region)
+  const { region, clusters } = regionPlan
   return {
     region: region.name,
     clusters: clusters.map(({ clusterId, targets }) => ({
@@ -181,13 +180,21 @@ function summarizeStageRegion(plan: Plan, regionPlan: RegionPlan, isFirst: boole
     })),
     commands: predictCommands(plan, regionPlan, isFirst),
     stops: stopsApplications(plan, regionPlan),
-    awaitsHook:
-      isStopped(regionPlan) &&
-      String(changing?.error) === 'HOOK_FAILED' &&
-      !replacesPublishedPassword(region, published, plannedCredentials),
+    awaitsHook: awaitsHook(plan, regionPlan),
     isDegraded: conditionInChange(plan, regionPlan) === 'degraded',
     publishes: outdatedSecrets(regionPlan).map(({ secret }) => secret.name),
   }
+}
+
+/** Tells whether a Region waits for `after-change`, and its applications' passwords stay valid. */
+function awaitsHook(plan: Plan, regionPlan: RegionPlan): boolean {
+  const { settings } = plan.family
+  const { region, plannedCredentials } = regionPlan
+  if (!owesAfterChange(regionPlan) || !settings.hooks['after-change']) return false
+  if (!isStopped(regionPlan)) return !stopsApplications(plan, regionPlan)
+  const hasHookFailed = String(region.state.document.changing?.error) === 'HOOK_FAILED'
+  const published = publishedCredentials(settings, region)
+  return hasHookFailed && !replacesPublishedPassword(region, published, plannedCredentials)
 }
 
 /**
@@ -199,7 +206,7 @@ function collectNotes(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNo
     ...plan.kind.notes(plan, plan.placeholders, plan.sources),
     ...changedRegions.flatMap((regionPlan) => notesOnRegion(plan, regionPlan)),
     ...notesOnKeys(plan, changedRegions),
-    ...notesOnSigners(changedRegions),
+    ...notesOnSigners(regionsToWrite(plan)),
   ]
 }
 

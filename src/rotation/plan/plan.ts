@@ -162,6 +162,15 @@ export function expectedStages(plan: Plan): RegionPlan[][] {
   return stagesOf(plan, kind, changed)
 }
 
+/** Returns the Regions whose HSMs a plan expects to write to, for which an admin must log in. */
+export function regionsToWrite(plan: Plan): RegionPlan[] {
+  return expectedStages(plan)
+    .flat()
+    .filter(
+      (regionPlan) => !plan.kind.needsOnlyRestart(plan, regionPlan, regionPlan.plannedCredentials),
+    )
+}
+
 /** Tells whether a plan expects that a Region's applications must stop. */
 export function stopsApplications(input: PlanInput, regionPlan: RegionPlan): boolean {
   const { family, kind } = input
@@ -260,8 +269,10 @@ async function planRegion(draft: DraftPlan, region: Region): Promise<RegionPlan>
   for (const secret of outdatedSecrets({ region, plannedCredentials }))
     secret.requirePublishable(settings, readableRegions(draft.allRegions))
 
+  const needsNoAdmin =
+    expectsNoChange || kind.needsOnlyRestart(draft, listedRegion, plannedCredentials)
   const listings = settleAll(
-    clusters.map((cluster) => planCluster(draft, cluster, plannedCredentials, expectsNoChange)),
+    clusters.map((cluster) => planCluster(draft, cluster, plannedCredentials, needsNoAdmin)),
   )
   const callerArn = fetchCallerOrUnknown(family.aws, family.scopeOf(region.name))
   await settleAll<unknown>([listings, callerArn])
@@ -307,18 +318,18 @@ function requireNoOtherChange(draft: DraftPlan, { state }: Region): void {
 
 /**
  * Lists the users on each of a cluster's targets, and checks that the admin can change them.
- * @param expectsNoChange whether the admin probably won't log in, so that an earlier refusal is no
+ * @param needsNoAdmin whether the admin probably won't log in, so that an earlier refusal is no
  * blocker
  */
 async function planCluster(
   { family, request, sessions }: PlanInput,
   cluster: ActiveClusterWithState,
   plannedCredentials: readonly Credential[],
-  expectsNoChange: boolean,
+  needsNoAdmin: boolean,
 ): Promise<TargetPlan[]> {
   if (plannedCredentials.length === 0) return []
   const adminState = await requireAdminAllowed(
-    adminScopeOf(family, cluster, request.retry || expectsNoChange),
+    adminScopeOf(family, cluster, request.retry || needsNoAdmin),
     cluster,
   )
   const session = await sessions.get('user', cluster.targets)

@@ -16,7 +16,8 @@ import type { Plan, RegionPlan } from './plan.js'
 export function predictCommands(plan: Plan, regionPlan: RegionPlan, isFirst: boolean): string[] {
   const { settings } = plan.family
   const { region, listings, plannedCredentials } = regionPlan
-  if (listings.length === 0) return []
+  if (listings.length === 0 || plan.kind.needsOnlyRestart(plan, regionPlan, plannedCredentials))
+    return []
   const { commands, copyReplacesPassword } = capabilitiesOf(plan.sessions.client.utility)
   const { setPassword, copyUser } = commands
   if (!copyReplacesPassword) return [setPassword]
