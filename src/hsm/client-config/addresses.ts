@@ -24,10 +24,14 @@ interface AddressOptions {
 /** How long a TCP connection may take before it counts as timed out. */
 const CONNECT_TIMEOUT_MS = 3_000
 
+/** How long IPv4 is tried alone. RFC 8305 calls this the "Connection Attempt Delay". */
+const HEAD_START_MS = 250
+
 /**
- * Finds the address at which an HSM accepts TCP connections. Its IPv4 and IPv6 addresses are tried
- * in parallel, but the second choice counts only if the preferred one fails. If the faster one won,
- * we could choose a nearer host in another network that has the same private IPv4 address.
+ * Finds the address at which an HSM accepts TCP connections. If IPv4 is preferred, it gets a head
+ * start, after which the first address to answer wins. If IPv6 is preferred, IPv4 is tried only once
+ * that has failed, since a race could be won by a nearer host in another network that has the same
+ * private IPv4 address.
  * @returns the address that answered, with empty `failures`. If none answered, the preferred
  *   address, with one failure for each address.
  */
@@ -35,22 +39,29 @@ export async function findReachableAddress(
   hsm: HsmEndpoint,
   { port, hostnames = [], listedClusters = [], connect = tryConnection }: AddressOptions,
 ): Promise<{ readonly address: EniIp; readonly failures: readonly string[] }> {
-  const addresses = addressesByPreference(hsm, hostnames, listedClusters)
+  const [preferred, fallback] = addressesByPreference(hsm, hostnames, listedClusters)
   const controller = new AbortController()
-  const attempts = addresses.map((address) => ({
-    address,
-    outcome: connect(address, port, controller.signal),
-  }))
-  const failures: string[] = []
-  for (const { address, outcome } of attempts) {
-    const fault = await outcome
-    if (fault === null) {
-      controller.abort()
-      return { address, failures: [] }
-    }
-    failures.push(`${address} ${fault}`)
+  async function attempt(address: EniIp): Promise<EniIp> {
+    const fault = await connect(address, port, controller.signal)
+    return fault === null ? address : Promise.reject(`${address} ${fault}`)
   }
-  return { address: addresses[0], failures }
+
+  const firstAttempt = attempt(preferred)
+  let timer: NodeJS.Timeout | undefined
+  const headStart = new Promise((resolve) => {
+    if (preferred === hsm.eniIp) timer = setTimeout(resolve, HEAD_START_MS)
+    firstAttempt.catch(resolve)
+  })
+  const attempts = [firstAttempt]
+  if (fallback) attempts.push(headStart.then(() => attempt(fallback)))
+  try {
+    return { address: await Promise.any(attempts), failures: [] }
+  } catch (error) {
+    return { address: preferred, failures: (error as AggregateError).errors }
+  } finally {
+    clearTimeout(timer)
+    controller.abort()
+  }
 }
 
 /** Returns an HSM's addresses, with the preferred one first. */
@@ -58,7 +69,7 @@ function addressesByPreference(
   hsm: HsmEndpoint,
   hostnames: readonly string[],
   listedClusters: readonly Pick<Cluster, 'hsms'>[],
-): readonly [EniIp, ...EniIp[]] {
+): readonly [EniIp, EniIp?] {
   const { eniIp, eniIpV6 } = hsm
   if (eniIpV6 === undefined) return [eniIp]
   // If networks overlap, two HSMs can share an IPv4 address, and a utility doesn't say which

@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals'
+import { afterEach, expect, jest, test } from '@jest/globals'
 import type { EniIp, HsmId } from '../../../src/core/ids.js'
 import type { Hsm } from '../../../src/core/model/cluster.js'
 import {
@@ -36,6 +36,28 @@ test.each([
 ] as const)('with IPv4 %s, IPv6 %s and %j in the config, an HSM is used at %s', async (v4, v6, hostnames, address) => {
   const chosen = await chooseAddresses([hsm], { ...network(v4, v6), hostnames })
   expect(chosen.map(hostnameOf)).toEqual([address])
+})
+
+afterEach(() => {
+  jest.useRealTimers()
+})
+
+test("IPv6 is tried after 250 ms, and wins without waiting for IPv4's timeout", async () => {
+  jest.useFakeTimers()
+  const connect = jest.fn(network('unreachable', 'open').connect)
+  const found = findReachableAddress(hsm, { port: 2223, connect })
+  await jest.advanceTimersByTimeAsync(249)
+  expect(connect).toHaveBeenCalledTimes(1)
+  await jest.advanceTimersByTimeAsync(1)
+  expect((await found).address).toBe(V6)
+})
+
+test("IPv4 doesn't race a preferred IPv6 address, however slow that is", async () => {
+  jest.useFakeTimers()
+  const connect = jest.fn(network('open', 'unreachable').connect)
+  void findReachableAddress(hsm, { port: 2223, connect, hostnames: [V6] })
+  await jest.advanceTimersByTimeAsync(2000)
+  expect(connect.mock.calls.map(([host]) => host)).toEqual([V6])
 })
 
 test('choosing the address of an HSM that has only one waits for no connection', async () => {
