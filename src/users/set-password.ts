@@ -2,7 +2,8 @@
 // gives, and verifies it by a login.
 
 import { catchExpected, hasCode, LockstepError } from '../core/errors/errors.js'
-import { confirmInteractively } from '../core/io/io.js'
+import { confirmInteractively, rerunStep } from '../core/io/io.js'
+import { hsmIdsOf } from '../core/model/cluster.js'
 import { requireActive } from '../core/model/cluster-health.js'
 import { findUser, formatUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
@@ -17,7 +18,7 @@ import {
 } from '../family/next-step/user-steps.js'
 import type { PasswordSource } from '../family/settings/password-source.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
-import { isRefusedAsLoggedIn, readListings } from '../hsm/api/hsm-client.js'
+import { HsmFailure, isRefusedAsLoggedIn, readListings } from '../hsm/api/hsm-client.js'
 import type { SessionPool } from '../hsm/api/session-pool.js'
 import { formatTarget, locationOf, type Target } from '../hsm/api/target.js'
 import { isLocked, lacksUser, requireRotatable, targetIdsOf } from '../hsm/users/listed-users.js'
@@ -71,7 +72,9 @@ export async function setPassword(
     request.to ?? (request.unlocks ? await findLockedTargets(clones, request.user) : undefined)
   const result = await changeUser(clones, request, (sessions, admins) =>
     planWrites(clones, request, to, sessions, admins),
-  )
+  ).catch((error) => {
+    throw withSkipStep(error, clones, request.to)
+  })
   if (!result.changed) return result
   const hasSkipped = request.to === undefined && clones.skip.flagValues.length > 0
   const isMissingSomewhere = result.plan.to.some(({ action }) => action === 'keep')
@@ -87,12 +90,34 @@ export async function setPassword(
  */
 async function findLockedTargets(clones: ClonesContext, user: HsmUserRef): Promise<string[]> {
   const { listings, errors } = await listEachTarget(clones)
-  if (errors[0]) throw errors[0]
+  if (errors[0]) throw withSkipStep(errors[0], clones)
   const row = requireUser(listings, user)
   const locked = listings.filter(({ users }) => isLocked(findUser(users, row)))
   if (locked.length > 0) return targetIdsOf(locked)
   const step = verifyStep(clones, row, 'Find out which HSMs accept its password')
   throw new LockstepError('USER_NOT_ROTATABLE', `found no HSM that has locked ${row.name}`, step)
+}
+
+/**
+ * Adds a step with `--skip` to the error for HSMs that don't answer. It skips their Region if they
+ * are a whole cluster. There is no such step if it would leave nothing to change, or nothing of a
+ * place that `--to` names.
+ */
+function withSkipStep(error: unknown, clones: ClonesContext, to?: readonly string[]): unknown {
+  if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return error
+  const { region, clusterId, hsmIds } = error.where
+  const clusterHsms = hsmIdsOf(clones.targets.filter((target) => target.clusterId === clusterId))
+  const skipsRegion = hsmIds.length === 0 || hsmIds.length >= clusterHsms.length
+  function isSkipped(target: Target): boolean {
+    if (skipsRegion) return target.region === region
+    return target.hsms.every(({ hsmId }) => hsmIds.includes(hsmId))
+  }
+
+  const places = to?.map((name) => findTargets(clones, name)) ?? [clones.targets]
+  if (places.some((targets) => targets.every(isSkipped))) return error
+  const skip = skipsRegion ? [region] : hsmIds
+  const purpose = `If you can't wait, go on without ${formatList(skip)}, where the user then stays as it is`
+  return error.appendRemedy(rerunStep(clones.io, purpose, { skip }))
 }
 
 /**

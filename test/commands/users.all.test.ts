@@ -110,11 +110,13 @@ test('users unlock replaces no password where the user can log in', async () => 
 test.each([
   'unlock',
   'set-password',
-])("users %s stops at an HSM that doesn't answer, until --skip names it", async (name) => {
+])("the step of users %s skips an HSM that doesn't answer", async (name) => {
   await start(CMU, { 0: [{ ...CHANGED, failures: 5 }] })
   await fleet.fault('unreachable', `--hsm=${HSMS[3]}`)
-  expect((await run(`users:${name} --user app ${CLUSTERS}`)).exitCode).toBe(3)
-  await lockstep(`users ${name} --user app --skip ${HSMS[3]} ${CLUSTERS}`)
+  const { exitCode, stderr } = await run(`users:${name} --user app ${CLUSTERS}`)
+  expect(exitCode).toBe(3)
+  expect(onlyCommandOf(stderr)).toContain(`--skip ${HSMS[3]}`)
+  await lockstep(onlyCommandOf(stderr))
   expect(await wrongHsms()).not.toContain(HSMS[0])
 })
 

@@ -122,6 +122,18 @@ describe('users verify', () => {
 })
 
 describe('users set-password', () => {
+  test.each([
+    ['names --skip', {}, true],
+    ['names --skip in an unlock', { unlocks: true }, true],
+    ["doesn't skip a place of --to", { to: [US, EU] }, false],
+  ])("if a cluster doesn't answer, the step %s", async (_, request, skips) => {
+    const world = newWorld({ utility: 'cloudhsm-cli' })
+    world.hsms.setReachable(EU, false)
+    const { code, remedy } = await errorOf(runSetPassword(world, request))
+    expect(code).toBe('HSM_UNREACHABLE')
+    expect(stepText(remedy).includes(`--skip ${EU}`)).toBe(skips)
+  })
+
   test("it writes once to each HSM, logs in only afterward, and doesn't create the user", async () => {
     const world = newWorld()
     world.hsms.lock(BATCH.name, US)
