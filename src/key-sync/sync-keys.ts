@@ -13,7 +13,7 @@ import {
 } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import { rerunStep } from '../core/io/io.js'
-import { formatCluster } from '../core/model/cluster.js'
+import { formatCluster, isCold } from '../core/model/cluster.js'
 import type { Skip } from '../core/model/skip.js'
 import type { RequiredChange, Step } from '../core/steps/step.js'
 import { joinSteps } from '../core/steps/step.js'
@@ -35,7 +35,7 @@ import {
 import { userNamesOf } from '../family/keys/keys.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { readFamily } from '../family/regions/read-family.js'
-import type { RegionsByName } from '../family/regions/region.js'
+import { type RegionsByName, readableRegions } from '../family/regions/region.js'
 import type { CommandResult, Outcome } from '../family/results/command-result.js'
 import { FailedResult, toCommandResult, unchangedResult } from '../family/results/command-result.js'
 import { Findings, needingManualFix, withNextStep } from '../family/results/findings.js'
@@ -214,11 +214,34 @@ async function planForRequest(
   const from = included.filter((region) => sources.includes(region))
   const to = included.filter((region) => request.to.length === 0 || request.to.includes(region))
   const names = from.length > 0 && to.length > 0 ? [...new Set([...from, ...to])] : []
+  if (request.to.length === 0 && from.length > 0) throwIfSkippable(family, allRegions, from, to)
   const skipped = [...(request.to.length === 0 ? skip.regions : []), ...skip.hsms]
   return planKeySync(
     { family, skip, skipped, withContext: (work) => withKeySyncContext(family, names, skip, work) },
     { ...request, from, to },
   )
+}
+
+/**
+ * Throws the error of a destination that doesn't answer, with a step that skips it. It does nothing
+ * if that step couldn't work, because a source doesn't answer either, or only one running cluster
+ * would be left. The sync then fails with the plain error.
+ */
+function throwIfSkippable(
+  { io }: FamilyContext,
+  allRegions: RegionsByName,
+  from: readonly RegionName[],
+  to: readonly RegionName[],
+): void {
+  const unreachable = to.filter((name) => hasCode(allRegions.get(name), 'AWS_UNREACHABLE'))
+  const error = unreachable[0] && allRegions.get(unreachable[0])
+  if (!(error instanceof LockstepError) || from.some((name) => unreachable.includes(name))) return
+  const running = readableRegions(allRegions)
+    .filter(({ name }) => to.includes(name))
+    .flatMap(({ clusters }) => clusters.filter((cluster) => !isCold(cluster)))
+  if (running.length < 2) return
+  const purpose = `If you can't wait for ${formatList(unreachable)}, sync only the other Regions`
+  throw error.appendRemedy(rerunStep(io, purpose, { skip: unreachable }))
 }
 
 /** Lists the keys of one family, and finds those to copy or to share. */

@@ -346,6 +346,27 @@ describe('keys sync', () => {
     expect(world.hsms.labelsIn(AP)).toEqual(LABELS)
   })
 
+  test("names --skip for a destination that doesn't answer, and then copies to the others", async () => {
+    const world = await withNewKeys()
+    world.setLost(EU)
+    expect(stepText((await sync(world)).next)).toContain(`--skip ${EU}`)
+    await sync(world, { skip: skipping(EU) })
+    expect(labelsByRegion(world)).toEqual([LABELS, [], LABELS])
+  })
+
+  test.each([
+    ['the source', [US], []],
+    ['a Region of --to', [EU], [EU, AP]],
+    ['all destinations', [EU, AP], []],
+  ])("doesn't suggest skipping %s", async (_, lost, to) => {
+    const world = await withNewKeys()
+    for (const region of lost) world.setLost(region)
+    expect(await sync(world, { to })).toMatchObject({
+      error: { code: 'AWS_UNREACHABLE' },
+      next: null,
+    })
+  })
+
   test('needs CloudHSM CLI, and two running clusters', async () => {
     expect((await errorOf(sync(await rotatedWorld({ utility: 'cmu' })))).code).toBe('USAGE')
     const clusters = [
