@@ -1,5 +1,6 @@
 // The `password get` command: reads a password from the state, and hands it to a file or command.
 
+import { isTransient } from '../aws/errors.js'
 import {
   catchExpected,
   LockstepError,
@@ -215,13 +216,13 @@ function withHookDefaults(
 }
 
 /**
- * Checks that this AWS account has the family's clusters. If CloudHSM's API doesn't answer, it only
- * warns, since a password may be needed most at such a time.
+ * Checks that this AWS account has the family's clusters. If CloudHSM's API has a temporary fault,
+ * such as an outage or throttling, it only warns, since a password may be needed most at such a time.
  */
 async function checkAccount(family: FamilyContext, region: RegionName): Promise<void> {
   const error = await catchExpected(requireOwnAccount(family, region))
   if (error === undefined) return
-  if (error.code !== 'AWS_UNREACHABLE') throw error
+  if (!isTransient(error)) throw error
   family.io.report({
     type: 'warning',
     message: error.text.withPrefix("Can't check that this password is for your clusters: "),

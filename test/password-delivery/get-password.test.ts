@@ -1,6 +1,7 @@
 import { readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { awsError } from '../../src/aws/errors.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { emptyState, formatState } from '../../src/family/state/document.js'
 import { newGeneration } from '../../src/family/state/history.js'
@@ -16,7 +17,8 @@ import { secretFinder } from '../harness/secret-search.js'
 import { skipping } from '../harness/skip.js'
 import { tempFolders } from '../harness/temp-folder.js'
 import { EU, FIRST_PASSWORD, INACTIVE, STATE, US, USER } from '../world/layout.js'
-import { World } from '../world/world.js'
+import { failOverOne } from '../world/recovery.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const CREDENTIAL = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
 const newFolder = tempFolders()
@@ -111,6 +113,33 @@ describe('password get', () => {
     expect(user.name).toEqual(INACTIVE)
     expect(world.hsms.accept(user.name, password, US)).toBe(true)
     expect((await get(world, { region: EU })).password.equals(FIRST_PASSWORD)).toBe(true)
+  })
+
+  test("it only warns if CloudHSM's API throttles", async () => {
+    const world = await rotatedWorld()
+    const throttled = Object.assign(new Error('Rate exceeded'), { name: 'ThrottlingException' })
+    const { password } = await world.run((family) => {
+      const error = awsError(throttled, 'DescribeClusters', family.scopeOf(US))
+      jest.spyOn(family, 'listClusters').mockRejectedValue(error)
+      return getPassword(family, {})
+    })
+    expect(world.hsms.accept(USER, password, US)).toBe(true)
+    expect(world.events).toMatchObject([{ type: 'warning' }])
+  })
+
+  test("it fails if CloudHSM's API denies access, since the account may be wrong", async () => {
+    const world = await rotatedWorld()
+    world.calls.at({ name: 'DescribeClusters' }, 'deny')
+    expect((await errorOf(get(world))).code).toBe('AWS_DENIED')
+  })
+
+  test('a lost Region gives the password that its own HSMs accept', async () => {
+    const world = await rotatedWorld()
+    await world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+    await world.change('rotate', { skip: skipping(US) })
+    const { password } = await get(world)
+    expect(world.hsms.accept(USER, password, US)).toBe(true)
+    expect(world.hsms.accept(USER, password, EU)).toBe(false)
   })
 
   test('one of several users must be named', async () => {
