@@ -90,6 +90,8 @@ async function diagnoseFamily(family: FamilyContext): Promise<DoctorCheck[]> {
     const work = readPublicKey(signer).then(() => `the public key of ${signer.name} can be read`)
     hostChecks.push(await runCheck('admin', null, work))
   }
+  if (Object.values(family.settings.hooks).some(Boolean))
+    hostChecks.push(await runCheck('hooks', null, checkHooks(family)))
   const admin = users.find(({ type }) => type !== 'CU')
   if (admin) {
     const unchecked = `whoever can read the state of ${name} is an admin of the HSMs, since "users" has ${formatUser(admin)}`
@@ -210,6 +212,12 @@ async function checkUsers(
   const users = settings.alternate ? [settings.users[0]] : settings.users
   for (const user of users) requireUserListed(listings, user)
   return `the utility lists ${summarizeUsers(users.map(formatUser))}`
+}
+
+async function checkHooks({ hooks, settings }: FamilyContext): Promise<string> {
+  await hooks.requireValidSyntax()
+  await hooks.requireFirstCommands()
+  return `Bash can read the hooks of ${settings.name}, but hasn't run them`
 }
 
 async function checkClusterActive(cluster: Cluster): Promise<string> {

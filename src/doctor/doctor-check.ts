@@ -15,6 +15,7 @@ export interface DoctorCheck {
     | 'state'
     | 'secret'
     | 'admin'
+    | 'hooks'
   /** The Region that was checked, or null if the check concerns this host. */
   readonly region: RegionName | null
   /** The code of the problem, or null if none was found. */

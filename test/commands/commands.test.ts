@@ -53,8 +53,17 @@ describe('a change', () => {
     const { exitCode, stderr } = await run('rotate:start payments -y --file', file)
     expect(exitCode).toBe(2)
     expect(await hsmsWith('TEST-old-1')).toBe(4)
-    expect(stderr).toMatch(/can't read the hook after-change\n.*syntax error/)
+    expect(stderr).toMatch(/can't read the hook after-change of payments\n.*syntax error/)
     expect(await readdir(fleet.dir)).not.toContain('ran')
+  })
+
+  test("doctor finds that a hook's command is missing", async () => {
+    const file = await settingsWith('after-change: ./missing')
+    const { exitCode, stdout } = await run('doctor payments --json --file', file)
+    expect(exitCode).toBe(6)
+    expect(JSON.parse(stdout).checks).toContainEqual(
+      expect.objectContaining({ topic: 'hooks', code: 'SETTINGS_INVALID' }),
+    )
   })
 
   test('without a secret or a hook, every command that sets a password says how to deliver it', async () => {

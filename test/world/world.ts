@@ -3,7 +3,12 @@ import type { RunEvent } from '../../src/core/io/io.js'
 import { formatUser } from '../../src/core/model/hsm-user.js'
 import type { Credential } from '../../src/core/model/password.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
-import type { ShellOptions, ShellResult } from '../../src/core/os/shell.js'
+import {
+  CHECK_SYNTAX,
+  LOOK_UP_COMMAND,
+  type ShellOptions,
+  type ShellResult,
+} from '../../src/core/os/shell.js'
 import type { UntrustedText } from '../../src/core/text/printable.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { type FamilyContext, openFamily } from '../../src/family/context/family.js'
@@ -67,6 +72,8 @@ export class World {
   readonly plans: PlanSummary[] = []
   /** The hooks that have run to their end, such as `before-change us-east-1`. */
   readonly hooks: string[] = []
+  /** The commands that this host lacks. A hook's command has that hook's name. */
+  readonly missingCommands = new Set<string>()
   /** What a person types at the next prompts. If it's empty, there is no terminal. */
   readonly typed: Secret[] = []
   /** Returns how long a signer takes to answer. A test may replace it. */
@@ -252,7 +259,13 @@ export class World {
 
   /** Simulates a shell command, which is a signer, a password source or a hook. */
   async #runShell(process: Process, name: string, options: ShellOptions): Promise<ShellResult> {
-    if (options.onlyParse) return { error: null, output: Buffer.alloc(0) }
+    if (name === CHECK_SYNTAX) return { error: null, output: Buffer.alloc(0) }
+    if (name === LOOK_UP_COMMAND) {
+      const isMissing = this.missingCommands.has(String(options.input).trim())
+      return { error: null, output: Buffer.from(isMissing ? 'missing\n' : '') }
+    }
+    if (this.missingCommands.has(name))
+      return { error: 'exited with code 127', output: Buffer.alloc(0) }
     const signer = /^sign (\w+)$/.exec(name)?.[1]
     if (signer) return runSigner(process, signer, this.signingMs(signer), options)
     const password = this.#passwordsByCommand.get(name)

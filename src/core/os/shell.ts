@@ -46,10 +46,22 @@ const NO_STARTUP_CODE = ['--norc', '-p']
 const STOP_AT_ERRORS = '-eo pipefail'
 
 /**
- * The options with which Bash only checks a command's syntax. They include `extglob`, because a
- * command may turn that on before it uses such patterns, and `-n` wouldn't run that line.
+ * A command that fails if the Bash code on its stdin has a syntax error, and runs none of it. It has
+ * `extglob`, because the code may turn that on before it uses such patterns, and `-n` wouldn't run
+ * that line.
  */
-const ONLY_PARSE = '-n -O extglob'
+export const CHECK_SYNTAX = `${BASH} ${NO_STARTUP_CODE.join(' ')} -n -O extglob`
+
+/**
+ * A command that prints `missing` unless the line on its stdin names a keyword, a builtin or an
+ * executable file. `type` alone would also accept a file on the PATH that isn't executable.
+ */
+export const LOOK_UP_COMMAND = `
+read -r word
+case $(type -t -- "$word") in
+  keyword | builtin) ;;
+  *) test -x "$(type -P -- "$word")" || echo missing ;;
+esac`
 
 /** A folder with only the script `lockstep`, which runs this package with `LOCKSTEP_NODE`. */
 const HOOK_BIN_FOLDER = packagePath('bin/for-hooks')
@@ -72,8 +84,6 @@ export interface ShellOptions {
    * final newline is added.
    */
   onOutput?(text: Uint8Array | string): void
-  /** Whether Bash only reads the command, to find syntax errors, and runs nothing. */
-  readonly onlyParse?: boolean
   /** Stops the shell when it aborts: first with SIGTERM, and then with SIGKILL. */
   readonly signal?: AbortSignal
   /** Whether `signal` also ends the programs that the shell is running. */
@@ -101,10 +111,10 @@ export interface ShellResult {
  * isn't used, because it would wait until that application closes its output.
  */
 export async function runShell(command: string, options: ShellOptions): Promise<ShellResult> {
-  const { variables, cwd, input, output = 'stdout', onOutput, onlyParse, hasOwnGroup } = options
+  const { variables, cwd, input, output = 'stdout', onOutput, hasOwnGroup } = options
   if (!existsSync(BASH))
     return { error: `needs ${BASH}, which this host lacks`, output: Buffer.alloc(0) }
-  const script = wrapperScript(onlyParse ? ONLY_PARSE : STOP_AT_ERRORS, REDIRECTIONS[output])
+  const script = wrapperScript(REDIRECTIONS[output])
   const args = [...NO_STARTUP_CODE, '-c', script, command]
   // The child doesn't get lockstep's stderr. A background application that inherited it would keep
   // cron or tee waiting.
@@ -146,11 +156,11 @@ function withLockstepOnPath(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
  * Returns the Bash code that prepares the streams, and then replaces itself with a new shell for
  * the command in `$0`. In the same shell, the command's `wait` would also wait for `REAL_PIPES`.
  */
-function wrapperScript(mode: string, redirection: string): string {
+function wrapperScript(redirection: string): string {
   // Ignore SIGHUP, as nohup does. If lockstep leads its terminal's session, all its children get
   // that signal when it exits.
   const ignoreHangup = "trap '' HUP"
-  const start = `exec ${BASH} ${NO_STARTUP_CODE.join(' ')} ${mode} -c "$0" ${redirection}`
+  const start = `exec ${BASH} ${NO_STARTUP_CODE.join(' ')} ${STOP_AT_ERRORS} -c "$0" ${redirection}`
   if (!existsSync('/dev/fd')) return `${ignoreHangup}; ${start}`
   return `${ignoreHangup}; ${REAL_PIPES}; ${start}`
 }

@@ -4,8 +4,14 @@ import type { RegionName } from '../../core/ids.js'
 import type { Clock } from '../../core/io/clock.js'
 import type { Io } from '../../core/io/io.js'
 import { formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
-import { hasControllingTerminal, type ShellOptions, type ShellResult } from '../../core/os/shell.js'
-import { firstLine, formatDuration } from '../../core/text/format.js'
+import {
+  CHECK_SYNTAX,
+  hasControllingTerminal,
+  LOOK_UP_COMMAND,
+  type ShellOptions,
+  type ShellResult,
+} from '../../core/os/shell.js'
+import { firstLine, formatDuration, nonBlankLines } from '../../core/text/format.js'
 import { type FamilySettings, type HookName, scopeOf } from '../settings/settings.js'
 
 /** The change for which a hook runs. The hook learns of it from its `LOCKSTEP_` variables. */
@@ -95,8 +101,8 @@ export class FamilyHooks {
   async requireValidSyntax(): Promise<void> {
     for (const [name, command] of Object.entries(this.family.settings.hooks)) {
       if (command === undefined) continue
-      const { error, output } = await this.family.runCommand(command, {
-        onlyParse: true,
+      const { error, output } = await this.family.runCommand(CHECK_SYNTAX, {
+        input: Buffer.from(command),
         output: 'stderr',
       })
       if (error === null) continue
@@ -106,8 +112,45 @@ export class FamilyHooks {
       const reason = bashMessage === '' ? error : new Quotation(bashMessage)
       throw new LockstepError(
         'SETTINGS_INVALID',
-        new Message(`Bash can't read the hook ${name}`, reason),
+        new Message(`Bash can't read the hook ${name} of ${this.family.settings.name}`, reason),
       )
     }
   }
+
+  /**
+   * Checks that Bash finds the command with which each hook begins, if that is a plain word. The
+   * folder and the PATH are those of a real call, which are the same for every Region. The word may
+   * be a misplaced password, so Bash gets it on stdin, and the error doesn't show it.
+   * @throws {LockstepError} `SETTINGS_INVALID`
+   */
+  async requireFirstCommands(): Promise<void> {
+    const { settings } = this.family
+    for (const [name, command = ''] of Object.entries(settings.hooks)) {
+      const word = firstPlainWord(command)
+      if (word === null) continue
+      const input = Buffer.from(`${word}\n`)
+      const { output } = await this.family.runCommand(LOOK_UP_COMMAND, { input })
+      if (firstLine(output.toString()) !== 'missing') continue
+      throw new LockstepError(
+        'SETTINGS_INVALID',
+        new Message(
+          `Bash can't find the first command of the hook ${name} of ${settings.name}`,
+          'It must be an executable file on this host, either on the PATH or named by its path. A relative path begins in the folder of lockstep.yaml.',
+        ),
+        `Correct the first word of ${name}, or install that program and make it executable.`,
+      )
+    }
+  }
+}
+
+/**
+ * Returns the first word of some Bash code, after any blank lines and comments. Returns null unless
+ * Bash would look that word up just as it's written. So there is none for an assignment, a
+ * redirection, a function's definition, or a word with quotes, variables or wildcards.
+ */
+function firstPlainWord(code: string): string | null {
+  const line = nonBlankLines(code).find((text) => !text.trimStart().startsWith('#')) ?? ''
+  const [, word = null, rest = ''] = /^([\w./+@:,-]+)([ \t;&|].*)?$/.exec(line.trim()) ?? []
+  const definesFunction = rest.trimStart().startsWith('(')
+  return definesFunction ? null : word
 }

@@ -358,6 +358,10 @@ async function requireFamilyReady(plan: Plan): Promise<void> {
   requireNoPromptInHook(family.settings)
   kind.requireReady(plan, plan.placeholders)
   if (affectsApplications(kind)) requireUsersExist(plan)
+  const stopsWorkingRegion = workingRegionsToStop(plan, expectedStages(plan).flat()).length > 0
+  // Any other plan may run no hook at all, or is needed to bring a Region back.
+  if (rulesOf(kind).password === 'new' || stopsWorkingRegion)
+    await family.hooks.requireFirstCommands()
 }
 
 /**
