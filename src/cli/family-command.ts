@@ -1,3 +1,4 @@
+import { Message } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import type { Io } from '../core/io/io.js'
 import { envVariableOf, mapGlobalFlags } from '../core/steps/global-flags.js'
@@ -9,12 +10,31 @@ import { BaseCommand } from './base-command.js'
 
 /** The base class of commands that read lockstep.yaml, and open the families in it. */
 export abstract class FamilyCommand extends BaseCommand {
+  /**
+   * Whether a setting that is indented like a family's name is only a warning. That is for the
+   * commands without which applications would stay down.
+   */
+  protected readonly ignoresMisplacedSettings: boolean = false
   #settingsFile: Promise<SettingsFile> | undefined
 
   /** Reads lockstep.yaml, or the file of `--file`. Later calls return the same result. */
   protected readSettings(): Promise<SettingsFile> {
-    this.#settingsFile ??= readSettingsFile(this.io.globalFlags.file)
+    this.#settingsFile ??= this.#readSettingsAndWarn()
     return this.#settingsFile
+  }
+
+  async #readSettingsAndWarn(): Promise<SettingsFile> {
+    const file = await readSettingsFile(this.io.globalFlags.file, {
+      ignoresMisplaced: this.ignoresMisplacedSettings,
+    })
+    if (file.ignoredError) {
+      const message = new Message(
+        file.ignoredError.text.headline,
+        'This command ignores such settings. Others fail until you correct the indentation.',
+      )
+      this.io.report({ type: 'warning', message })
+    }
+    return file
   }
 
   /**

@@ -113,7 +113,7 @@ export async function findClusters(
  * needs no settings, so a missing or invalid file is no error.
  */
 async function findFamilies(clusters: TestClusters): Promise<string[]> {
-  const file = await catchExpected(readSettingsFile(undefined))
+  const file = await catchExpected(readSettingsFile(undefined, { ignoresMisplaced: true }))
   if (file instanceof LockstepError) return []
   const ids = clusters.map(({ clusterId }) => clusterId)
   return file.names.filter((name) =>

@@ -35,6 +35,7 @@ export default class DrFailover extends ChangeCommand {
     ...drFlags,
   }
 
+  protected override readonly ignoresMisplacedSettings = true
   protected override readonly unchangedText =
     'No HSM has changed, but a recorded failover stays until you fail back.'
 
@@ -48,7 +49,15 @@ export default class DrFailover extends ChangeCommand {
       if (region.condition !== 'cold') this.io.note(new Marked(tone, `${family}: ${text}`))
       recorder.addToTimeline({ family, type: 'region-checked', text })
     }
-    const results = await failOver(families, { ...request, lost, start, all, onRegion })
+    const settingsError = (await this.readSettings()).ignoredError
+    const results = await failOver(families, {
+      ...request,
+      lost,
+      start,
+      all,
+      settingsError,
+      onRegion,
+    })
     return this.finish(results, failoverView(verbose))
   }
 }

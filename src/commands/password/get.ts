@@ -44,6 +44,8 @@ export default class PasswordGet extends FamilyCommand {
     ...settingsFlags,
   }
 
+  protected override readonly ignoresMisplacedSettings = true
+
   async run(): Promise<{ family: string; user: string; region: string; generation: string }> {
     const { args, flags } = await this.parse(PasswordGet)
     const family = await this.openFamily(args.family ?? process.env['LOCKSTEP_FAMILY'])

@@ -80,7 +80,12 @@ export function concludeFailover(
     needsCluster,
     holdsJobs: isOutageRecorded(checked) && family.settings.everyMs !== undefined,
     isDryRun: run.request.dryRun === true,
-    findings: [...sortBySeverity(mergeFindings([...repairs, ...regions])), ...failoverNotes(run)],
+    findings: [
+      ...sortBySeverity(
+        mergeFindings([...repairs, ...regions, { findings: settingsFindings(run) }]),
+      ),
+      ...failoverNotes(run),
+    ],
     change,
     delivery: change?.delivery,
   }
@@ -105,7 +110,8 @@ function outcomeOf(
   if (unfinishedOutcome === 'paused' || isInterrupted) return 'paused'
   if (unfinishedOutcome !== undefined) return changed ? 'partial' : unfinishedOutcome
   if (startPlans.length > startResults.length) return request.dryRun ? 'planned' : 'declined'
-  if (needsCluster || startResults.some(({ error }) => error)) return 'partial'
+  if (needsCluster || request.settingsError || startResults.some(({ error }) => error))
+    return 'partial'
   if (repairs.some(({ findings }) => findings.length > 0)) return 'partial'
   const runningRegions = checked.filter(({ hsmCount }) => hsmCount !== 0)
   const allWork =
@@ -114,6 +120,13 @@ function outcomeOf(
       (health) => checkedCondition(health) === 'works' && !owesAfterChange(health),
     )
   return allWork && (repairs.length === 0 || !checked.some(needsRepair)) ? 'done' : 'partial'
+}
+
+/** Returns a finding if the failover has ignored settings, which may have been the family's hooks. */
+function settingsFindings({ request }: FamilyFailover): Finding[] {
+  const findings = new Findings(null)
+  if (request.settingsError) findings.addError(request.settingsError, 'error')
+  return findings.all
 }
 
 /** Returns the notes on what the failover hasn't checked, or couldn't record. */

@@ -53,6 +53,8 @@ export interface FailoverRequest extends ChangeRequest {
   readonly start?: readonly RegionName[]
   /** Whether `--all` was given, so that only families without another Region start a cold one. */
   readonly all?: boolean
+  /** A mistake in lockstep.yaml that doesn't stop the failover, but keeps it from being `done`. */
+  readonly settingsError?: LockstepError | null
   /**
    * Shows the plans, and returns whether to apply them. The answer also covers setting the password
    * on each cluster of `starts`.

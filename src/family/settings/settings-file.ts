@@ -8,7 +8,7 @@ import { LockstepError, Message } from '../../core/errors/errors.js'
 import { othersMay, readText } from '../../core/os/files.js'
 import { packagePath } from '../../core/package-path.js'
 import { LockstepCommand } from '../../core/steps/command.js'
-import { closestMatches } from '../../core/text/format.js'
+import { closestMatches, formatList } from '../../core/text/format.js'
 import { tryOrNull } from '../../core/try-or-null.js'
 import { findConflict } from './conflicts.js'
 import {
@@ -31,11 +31,22 @@ const PARSE_OPTIONS = { reportInput: true, error: describeIssue }
 export interface SettingsFile {
   /** The families' names. Never empty. */
   readonly names: readonly string[]
+  /** The error that `ignoresMisplaced` has kept from being thrown, or null if there is none. */
+  readonly ignoredError: LockstepError | null
   /**
    * Returns a family. Its name can be left out if the file has only one.
    * @throws {LockstepError} `SETTINGS_INVALID`, or `USAGE` for a wrong or missing name
    */
   family(name?: string): FamilySettings
+}
+
+/** How strictly lockstep.yaml is read. */
+interface ReadOptions {
+  /**
+   * Whether to go on without the settings that are indented like a family's name. Otherwise they
+   * are an error of the whole file, since they may have been meant for any family, or for all.
+   */
+  readonly ignoresMisplaced?: boolean
 }
 
 /** The keys and list positions that lead to a value. */
@@ -60,7 +71,10 @@ export const INIT_EXAMPLE = new LockstepCommand('init', { user: 'USER' }, ['NAME
  * current folder.
  * @throws {LockstepError} `SETTINGS_INVALID`
  */
-export async function readSettingsFile(path?: string): Promise<SettingsFile> {
+export async function readSettingsFile(
+  path?: string,
+  options?: ReadOptions,
+): Promise<SettingsFile> {
   const explicitPath = explicitSettingsPath(path)
   const file = explicitPath || SETTINGS_FILE
   const text = await readText(file).catch((error: LockstepError) => {
@@ -71,7 +85,7 @@ export async function readSettingsFile(path?: string): Promise<SettingsFile> {
     throw new LockstepError('SETTINGS_INVALID', error.text, remedy, error.cause)
   })
   if (!explicitPath) await requireTrusted(file)
-  return parseSettings(text, file)
+  return parseSettings(text, file, options)
 }
 
 /** Returns the path of `--file`, or else that of LOCKSTEP_FILE. */
@@ -90,7 +104,11 @@ export function hasSettingsFile(path?: string): boolean {
  * @param path the file's name in errors, and the base for relative paths in the file
  * @throws {LockstepError} `SETTINGS_INVALID` for a mistake outside the families
  */
-export function parseSettings(text: string, path: string): SettingsFile {
+export function parseSettings(
+  text: string,
+  path: string,
+  { ignoresMisplaced }: ReadOptions = {},
+): SettingsFile {
   const yaml = new YamlFile(text, path)
   // Hide the variables of invalid families too, because the valid families' hooks still run and
   // would inherit them.
@@ -101,10 +119,19 @@ export function parseSettings(text: string, path: string): SettingsFile {
   const outline = outlineSchema.safeParse(yaml.value, PARSE_OPTIONS)
   if (!outline.success) throw issueToError(outline.error.issues, [], yaml)
 
+  const entries = Object.entries(outline.data.families)
+  const familyEntries = entries.filter((entry) => !isMisplacedSetting(entry))
+  const misplaced = entries.filter(isMisplacedSetting).map(([key]) => key)
+  const ignoredError = misplacedError(misplaced, yaml)
+  if (ignoredError && (!ignoresMisplaced || familyEntries.length === 0)) throw ignoredError
+
   const families = new Map<string, FamilySettings | LockstepError>()
-  for (const [name, keys] of Object.entries(outline.data.families)) {
+  for (const [name, keys] of familyEntries) {
     const merged = isMapping(keys) ? { ...outline.data.defaults, ...keys } : keys
     const entry = familySchema.safeParse(merged, PARSE_OPTIONS)
+    // A family that has lost its `after-change` must not stop applications that it can't start.
+    if (entry.success && misplaced.includes('after-change') && !entry.data['after-change'])
+      entry.data['before-change'] = undefined
     if (entry.success) families.set(name, resolveSettings(name, entry.data, resolve(path)))
     else families.set(name, issueToError(entry.error.issues, ['families', name], yaml))
   }
@@ -113,6 +140,7 @@ export function parseSettings(text: string, path: string): SettingsFile {
 
   return {
     names,
+    ignoredError,
     family(name = names.length === 1 ? names[0] : undefined) {
       const family = families.get(name ?? '')
       if (family === undefined) {
@@ -132,6 +160,22 @@ export function parseSettings(text: string, path: string): SettingsFile {
       return { ...family, neighbors }
     },
   }
+}
+
+/** Tells whether an entry of `families` is a setting. A family may have a setting's name too. */
+function isMisplacedSetting([key, value]: [string, unknown]): boolean {
+  return Object.hasOwn(familySchema.shape, key) && !isMapping(value)
+}
+
+/** Returns the error for settings directly under `families`, at the first one's line, or null. */
+function misplacedError(keys: readonly string[], yaml: YamlFile): LockstepError | null {
+  const [first] = keys
+  if (first === undefined) return null
+  return yaml.errorAt(
+    ['families', first],
+    `${formatList(keys)} ${keys.length > 1 ? "aren't" : "isn't"} inside a family`,
+    `Indent ${formatList(keys)} like your family's other keys.`,
+  )
 }
 
 /**

@@ -26,6 +26,32 @@ families:
 `
 const newFolder = tempFolders()
 
+describe("an entry of families with a setting's name", () => {
+  test.each([
+    'after-change: ./start',
+    'notify: [sns:alerts]',
+    'secret:',
+  ])('"%s" is an error of the whole file', (line) => {
+    expect(() => parseSettings(`${BASE}  ${line}`, 'file')).toThrow(
+      /line 9: \S+ isn't inside a family/,
+    )
+  })
+
+  test("is a family if it's a map", () => {
+    expect(parseSettings(BASE.replace('payments', 'admin'), 'file').family().name).toBe('admin')
+  })
+
+  test('takes before-change with it if it is an after-change that is ignored', () => {
+    const text = `${BASE}    before-change: ./stop\n  after-change: ./start`
+    expect(parseSettings(text, 'file', { ignoresMisplaced: true }).family().hooks).toEqual({})
+  })
+
+  test("isn't ignored if no family would be left", () => {
+    const text = 'families:\n  users: [app]'
+    expect(() => parseSettings(text, 'file', { ignoresMisplaced: true })).toThrow('line 2')
+  })
+})
+
 test("a signer's paths are relative to the file, and its key may be inline unless it's private", async () => {
   const pem = '-----BEGIN PUBLIC KEY-----\nAAAA'
   const admin = JSON.stringify({ 'public-key': pem, signer: 'command:sign a:b' })
