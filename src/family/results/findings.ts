@@ -27,6 +27,7 @@ export const FINDING_CODES = [
   'OVERDUE',
   'SECRET_CHANGED',
   'STARTED',
+  'USER_CREATED',
   'USERS_DIFFER',
 ] as const
 
@@ -153,9 +154,9 @@ export function mergeFindings(results: readonly { findings: readonly Finding[] }
   ]
 }
 
-/** Tells whether a finding has one of the codes that begin with `KEYS_`. */
+/** Tells whether a finding has the code `USER_CREATED`, or one that begins with `KEYS_`. */
 export function isAboutKeys({ code }: Finding): boolean {
-  return code.startsWith('KEYS_')
+  return code.startsWith('KEYS_') || code === 'USER_CREATED'
 }
 
 /** Returns the changes that findings call for. */

@@ -27,6 +27,7 @@ import {
   stopApplications,
 } from './applications.js'
 import { buildGoals } from './build-goals.js'
+import { CreatedUsers } from './created-users.js'
 import type { RegionGoal } from './goal.js'
 import { awaitsRestart, wasStopped } from './goal.js'
 import {
@@ -88,6 +89,7 @@ export async function converge(
       prepare(plan, givenPasswords, leases, retries),
     )
     const pauseError = (await catchExpected(runStages(run))) ?? null
+    run.progress.findings.unshift(...run.createdUsers.findings())
     const releaseErrors = await recordRelease(run, pauseError)
     const [releaseError = null] = releaseErrors.values()
     return {
@@ -149,13 +151,14 @@ async function prepare(
     requireChangeable(settings.members, region.clusters, request.skip)
 
   const Writer = rulesOf(kind).subject === 'admins' ? AdminWriter : HsmWriter
-  const writer = new Writer(family, stages.flat(), sessions, guard, leases, retries)
+  const createdUsers = new CreatedUsers(plan)
+  const writer = new Writer(family, stages.flat(), sessions, guard, leases, retries, createdUsers)
   await writer.logInAdmins(clustersOf(stages.flat().filter((goal) => !goal.needsOnlyRestart)))
   await renewAwsCredentials(plan, stages[0] ?? [])
   await leases.confirmForStage()
   requireNoOtherFamilyBlocker(request, stages[0] ?? [])
   const progress = initialProgress(plan, runGoals.acceptedAtStart)
-  return { ...plan, ...runGoals, leases, retries, guard, writer, stages, progress }
+  return { ...plan, ...runGoals, leases, retries, guard, writer, createdUsers, stages, progress }
 }
 
 /**

@@ -18,6 +18,7 @@ import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import {
   type HsmSession,
   isRefusedAsLoggedIn,
+  readListings,
   type TokenKey,
   type UtilityResult,
   type WriteOptions,
@@ -26,6 +27,8 @@ import type { SessionPool } from '../../hsm/api/session-pool.js'
 import { formatTarget, locationOf, type Target, type TargetId } from '../../hsm/api/target.js'
 import { canSyncUser } from '../../hsm/users/copy-rules.js'
 import { lacksUser, requireRotatable } from '../../hsm/users/listed-users.js'
+import { isMissingOnCluster } from '../plan/lost-users.js'
+import type { CreatedUsers } from './created-users.js'
 import type { RegionGoal } from './goal.js'
 import type { Leases } from './leases.js'
 import type { Retries } from './retries.js'
@@ -68,6 +71,7 @@ export class HsmWriter {
     protected readonly guard: LoginGuard,
     private readonly leases: Leases,
     private readonly retries: Retries,
+    private readonly createdUsers: CreatedUsers,
   ) {}
 
   /**
@@ -280,6 +284,8 @@ export class HsmWriter {
     if (quorum.change > 1 || quorum.replicate > 1) return 'not-sent'
     const row = findUser(await session.listUsers(from), credential.user)
     if (row === undefined || !canSyncUser(row, await session.listUsers(target))) return 'not-sent'
+    // A copy of a user that this run has created is just as new.
+    if (this.createdUsers.has(from.clusterId, credential.user)) await this.#noteCreation(write)
     return this.#send(write, [target.region, from.region], (options) =>
       session.replicate(from, target, row, options),
     )
@@ -339,10 +345,21 @@ export class HsmWriter {
       const copyFailure = await this.#sendCopy(write, from)
       if (copyFailure !== 'not-sent') return copyFailure ?? this.#sendPassword(write, 'setPassword')
     }
+    await this.#noteCreation(write)
     const createFailure = await this.#sendPassword(write, 'createUser')
     // Some of the cluster's HSMs may have had the user already. Creating it doesn't change the
     // password there, so set the password again.
     return createFailure ?? this.#sendPassword(write, 'setPassword')
+  }
+
+  /** Notes that a user is about to be created, if its whole cluster lacks it, or did in the plan. */
+  async #noteCreation({ session, cluster, credential: { user } }: Write): Promise<void> {
+    if (user.type !== 'CU') return
+    const goal = this.goalOf(cluster)
+    const isMissing =
+      isMissingOnCluster(goal.listings, cluster.clusterId, user) ||
+      isMissingOnCluster(await readListings(session, cluster.targets), cluster.clusterId, user)
+    if (isMissing) this.createdUsers.noteAttempt({ goal, cluster, user })
   }
 
   #sendPassword(write: Write, command: 'setPassword' | 'createUser'): Promise<WriteFailure | null> {
@@ -414,13 +431,10 @@ export class HsmWriter {
     type: 'verified' | 'accepted',
   ): Promise<FailedLogin | null> {
     const failure = await this.guard.verifyLogin(cluster, target, credential)
-    if (failure === null)
-      this.family.io.report({
-        type,
-        user: formatUser(credential.user),
-        ...locationOf(target),
-      })
-    return failure
+    if (failure) return failure
+    this.family.io.report({ type, user: formatUser(credential.user), ...locationOf(target) })
+    this.createdUsers.noteLogin(cluster.clusterId, credential.user)
+    return null
   }
 
   /** Returns the cluster's admin session, and logs in there the first time. */

@@ -9,6 +9,7 @@ import type { RegionWithUsers } from '../model/change-context.js'
 import type { Plan } from '../plan/plan.js'
 import { regionNames } from '../plan/stages.js'
 import type { RunGoals } from './build-goals.js'
+import type { CreatedUsers } from './created-users.js'
 import { type RegionGoal, wasStopped } from './goal.js'
 import type { HsmWriter } from './hsm-writer.js'
 import type { Leases } from './leases.js'
@@ -27,6 +28,7 @@ export interface Run
   readonly retries: Retries
   readonly guard: LoginGuard
   readonly writer: HsmWriter
+  readonly createdUsers: CreatedUsers
   /** The stages in their order, each with one goal for each of its Regions. */
   readonly stages: readonly (readonly RegionGoal[])[]
   readonly progress: RunProgress

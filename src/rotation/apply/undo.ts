@@ -166,11 +166,11 @@ function restartGoalOf(stage: StageRun, goal: RegionGoal): RegionGoal | null {
  * minutes after SIGTERM, so the undo may never get past this wait.
  */
 async function undo(failedStage: StageRun, goal: RegionGoal): Promise<void> {
-  const { family, sessions, guard, leases, retries, progress } = failedStage
+  const { family, sessions, guard, leases, retries, createdUsers, progress } = failedStage
   // `changing` keeps the new generation during this wait, so that a failover needn't wait too.
   await awaitInFlightWrites(failedStage, [goal])
 
-  const writer = new HsmWriter(family, [goal], sessions, guard, leases, retries)
+  const writer = new HsmWriter(family, [goal], sessions, guard, leases, retries, createdUsers)
   writer.stopCopying()
   const stage = beginStage(failedStage, [goal], writer)
   async function relist(): Promise<ActiveClusterWithState[]> {

@@ -50,12 +50,12 @@ describe('dr failover', () => {
   })
 
   test.each([
-    'lock',
-    'deleteUser',
-  ] as const)('after %s in one Region, a failover repairs only that one', async (harm) => {
+    ['lock', 'done'],
+    ['deleteUser', 'partial'],
+  ] as const)('after %s in one Region, a failover repairs only that one', async (harm, outcome) => {
     const world = await rotatedWorld()
     world.hsms[harm](USER, AP)
-    expect((await failOverFromSource(world)).outcome).toBe('done')
+    expect((await failOverFromSource(world)).outcome).toBe(outcome)
     expect(world.acceptsPublished(AP)).toBe(true)
     expect(world.calls.hsmWrites.filter(({ region }) => region !== AP)).toEqual([])
   })

@@ -1,0 +1,84 @@
+import { Message } from '../../core/errors/errors.js'
+import type { ClusterId } from '../../core/ids.js'
+import { formatCluster } from '../../core/model/cluster.js'
+import { canonicalUser, type HsmUserRef } from '../../core/model/hsm-user.js'
+import type { ActiveClusterWithState } from '../../family/regions/targets.js'
+import type { Finding } from '../../family/results/findings.js'
+import { credentialFor } from '../../family/secrets/credentials.js'
+import { capabilitiesOf } from '../../hsm/api/capabilities.js'
+import { rulesOf } from '../model/change-rules.js'
+import { hadVerifiedUser } from '../plan/lost-users.js'
+import type { Plan } from '../plan/plan.js'
+import type { RegionGoal } from './goal.js'
+
+/** A crypto user that a run has created on a cluster of which no HSM had it. */
+interface CreatedUser {
+  readonly goal: RegionGoal
+  readonly cluster: ActiveClusterWithState
+  readonly user: HsmUserRef
+}
+
+/**
+ * Keeps track of the crypto users that a run creates on whole clusters. A command may fail or get no
+ * answer, so a user counts as created only once it has logged in after an attempt.
+ */
+export class CreatedUsers {
+  readonly #attempts = new Map<string, CreatedUser>()
+  readonly #created = new Map<string, CreatedUser>()
+
+  constructor(private readonly plan: Pick<Plan, 'family' | 'kind' | 'sessions'>) {}
+
+  /** Notes that the run is about to create a user, or to copy one that it has created elsewhere. */
+  noteAttempt(attempt: CreatedUser): void {
+    this.#attempts.set(mapKeyOf(attempt.cluster.clusterId, attempt.user), attempt)
+  }
+
+  /** Notes that an HSM of a cluster has accepted a user's login. */
+  noteLogin(clusterId: ClusterId, user: HsmUserRef): void {
+    const key = mapKeyOf(clusterId, user)
+    const attempt = this.#attempts.get(key)
+    if (attempt) this.#created.set(key, attempt)
+  }
+
+  /** Tells whether the run has created a user on a cluster. */
+  has(clusterId: ClusterId, user: HsmUserRef): boolean {
+    return this.#created.has(mapKeyOf(clusterId, user))
+  }
+
+  /** Returns a `USER_CREATED` finding for each created user whose keys applications may miss. */
+  findings(): Finding[] {
+    return [...this.#created.values()].filter((created) => this.#needsKeys(created)).map(toFinding)
+  }
+
+  /**
+   * Tells whether applications expect a created user to have keys. They don't after an ordinary
+   * first creation, of a user that the cluster never had and that they haven't used yet.
+   */
+  #needsKeys({ goal, cluster, user }: CreatedUser): boolean {
+    // Applications don't get the inactive user of `alternate`.
+    if (!credentialFor([user], goal.credentials)) return false
+    if (rulesOf(this.plan.kind).isEmergency) return true
+    if (capabilitiesOf(this.plan.sessions.client.utility).listsKeys) return false
+    const isInUse = credentialFor([user], goal.published) !== undefined
+    return isInUse || hadVerifiedUser(goal.stateBefore, cluster.clusterId, user)
+  }
+}
+
+function toFinding({ cluster, user }: CreatedUser): Finding {
+  return {
+    code: 'USER_CREATED',
+    severity: 'error',
+    region: cluster.region,
+    message: new Message(
+      `lockstep had to create ${user.name} on ${formatCluster(cluster)}`,
+      'Applications can log in there, but the new user may have none of their keys.',
+    ),
+    remedy: {
+      instruction: `Test whether applications in ${cluster.region} find their keys, before you send traffic there. If they don't, follow entry 21 of docs/limits.md.`,
+    },
+  }
+}
+
+function mapKeyOf(clusterId: ClusterId, user: HsmUserRef): string {
+  return `${clusterId} ${canonicalUser(user)}`
+}
