@@ -3,11 +3,10 @@
 import {
   checkedCondition,
   observationsOfChecks,
-  type RegionHealth,
   readableRegionsByName,
 } from '../../check/region-health.js'
+import type { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
-import { joinSteps } from '../../core/steps/step.js'
 import { formatList } from '../../core/text/format.js'
 import type { RunFacts } from '../../family/next-step/facts.js'
 import { nextStep } from '../../family/next-step/next-step.js'
@@ -24,6 +23,7 @@ import {
 } from '../../family/results/findings.js'
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import type { FamilyFailover } from './family-failover.js'
+import type { OutageWrite } from './record-outage.js'
 import { describeNotFailedBack, needsRepair, type RemainingRegion } from './remaining-region.js'
 
 /**
@@ -69,21 +69,23 @@ export function concludeFailover(
   const changed =
     repairs.some((repair) => repair.changed) || startResults.some(({ hasSent }) => hasSent)
   const change = repairs.findLast((repair) => 'status' in repair) ?? null
+  const error = [...repairs, ...startResults].find((result) => result.error)?.error ?? null
   const failover = {
     family: family.settings.name,
     outcome: outcomeOf(run, changed, needsCluster),
-    error: [...repairs, ...startResults].find(({ error }) => error !== null)?.error ?? null,
+    error,
     changed,
     lost: skip.lost,
     interrupted,
     regions,
     needsCluster,
-    holdsJobs: isOutageRecorded(checked) && family.settings.everyMs !== undefined,
+    holdsJobs: hasOpenOutage(run) && family.settings.everyMs !== undefined,
     isDryRun: run.request.dryRun === true,
     findings: [
       ...sortBySeverity(
         mergeFindings([...repairs, ...regions, { findings: settingsFindings(run) }]),
       ),
+      ...notesOnBlockedRepair(run, error),
       ...failoverNotes(run),
     ],
     change,
@@ -129,8 +131,30 @@ function settingsFindings({ request }: FamilyFailover): Finding[] {
   return findings.all
 }
 
+/**
+ * Returns a note that names `--skip` if the repair of several Regions has failed. They share one
+ * change, so an error in one of them keeps the others down too. This isn't part of the next step,
+ * which has the error's own remedy, and with `--all` may be another family's.
+ */
+function notesOnBlockedRepair({ checked }: FamilyFailover, error: LockstepError | null): Finding[] {
+  if (error === null || error.code === 'INTERRUPTED' || checked.filter(needsRepair).length < 2)
+    return []
+  const notes = new Findings(null)
+  notes.note(
+    'FAILED_OVER',
+    'If one Region is in the way, add --skip with its name to repair the others',
+  )
+  return notes.all
+}
+
 /** Returns the notes on what the failover hasn't checked, or couldn't record. */
-function failoverNotes({ family, skip, request, checked, regions }: FamilyFailover): Finding[] {
+function failoverNotes({
+  family,
+  skip,
+  outageWrites,
+  checked,
+  regions,
+}: FamilyFailover): Finding[] {
   const { settings } = family
   const notes = new Findings(null)
   if (regions.some(({ works }) => works)) {
@@ -145,16 +169,27 @@ function failoverNotes({ family, skip, request, checked, regions }: FamilyFailov
     if (findings.some(({ code }) => code === 'STARTED'))
       notes.note('NOT_CHECKED', `Other users and admins in ${region} have the backup's passwords`)
   }
-  if (skip.lost.length > 0 && !request.dryRun && !isOutageRecorded(checked))
-    notes.note(
-      'FAILED_OVER',
-      "lockstep couldn't record the failover, so scheduled jobs aren't held",
-    )
+  if (outageWrites.length > 0 && !outageWrites.includes('written'))
+    notes.note('FAILED_OVER', describeFailedWrites(outageWrites))
   return notes.all
 }
 
-function isOutageRecorded(checked: readonly RegionHealth[]): boolean {
-  return outageOf([...readableRegionsByName(checked).values()]) !== null
+function describeFailedWrites(writes: readonly OutageWrite[]): string {
+  if (writes.includes('earlier-outage'))
+    return "lockstep couldn't record this failover, but an earlier one still holds jobs"
+  if (writes.includes('unanswered'))
+    return "AWS didn't confirm the failover's record, so jobs may or may not be held"
+  return "lockstep couldn't record the failover, so scheduled jobs aren't held"
+}
+
+/**
+ * Tells whether a remaining Region's state has an open outage. The writes decide, since a Region's
+ * check can fail for other reasons. Only a run that writes nothing goes by what it has read.
+ */
+function hasOpenOutage({ outageWrites, checked }: FamilyFailover): boolean {
+  if (outageWrites.length === 0)
+    return outageOf([...readableRegionsByName(checked).values()]) !== null
+  return outageWrites.includes('written') || outageWrites.includes('earlier-outage')
 }
 
 /** Collects the facts from which the next step is chosen. */
@@ -171,17 +206,13 @@ function stepFacts(
     brokenRegions.some(
       (health) => owesAfterChange(health) || health.region?.state.document.generations.length === 0,
     )
-  const remedy = (error ?? needingManualFix(findings)[0])?.remedy ?? null
-  const instruction =
-    'If one Region is in the way, add --skip with its name to repair the others first.'
-  const canSkip = error !== null && brokenRegions.length > 1
   const addedRegions = findRegionToStart(run) ? suggested : []
   const isUnstarted = run.startPlans.length > run.startResults.length
   const start = [...new Set([...(request.start ?? []), ...addedRegions])]
   return {
     observations: observationsOfChecks(checked),
     requiredChanges: requiredChangesOf(findings),
-    blockerRemedy: canSkip ? joinSteps(remedy, { instruction }) : remedy,
+    blockerRemedy: (error ?? needingManualFix(findings)[0])?.remedy ?? null,
     failover: {
       isDone: outcome === 'done',
       lacksPassword:

@@ -74,8 +74,6 @@ async function withLostRegions(
   skip: Skip,
   request: FailoverRequest,
 ): Promise<Skip> {
-  family.states.allowForeign()
-  family.adminContext?.states.allowForeign()
   const namedRegions = family.settings.regions.filter((region) => request.lost.includes(region))
   const lost = namedRegions.length > 0 ? namedRegions : (await readFamily(family, skip)).skip.lost
   if (lost.length === 0 && request.lost.length === 0 && !request.all) throw nothingLostError()

@@ -30,12 +30,12 @@ import type { PlannedChange } from '../../rotation/run-change.js'
 import { confirmAndApply, planChange } from '../../rotation/run-change.js'
 import type { ClusterStartResult } from './cold-start.js'
 import { failoverKind } from './kind.js'
+import { type OutageWrite, recordOutage } from './record-outage.js'
 import {
   checkRemainingRegion,
   describeNotFailedBack,
   needsRepair,
   type RemainingRegion,
-  recordOutage,
   summarizeRegion,
   type TimedRegionHealth,
 } from './remaining-region.js'
@@ -103,10 +103,12 @@ export class FamilyFailover {
     const isRecorded = lost.length > 0 && !request.dryRun
     // With `--retry`, the repair tries a refused password again, so this check doesn't.
     const retry = isRecorded && !request.retry ? 'stored-once' : false
+    const remaining = includedRegions(family.settings, skip)
+    const records = recordOutage(family, isRecorded ? remaining : [], outage)
     const checked = await settleAll(
-      includedRegions(family.settings, skip).map(async (name) => {
-        const recordResult = isRecorded ? await recordOutage(family, name, outage) : {}
-        const health = await checkRemainingRegion(family, name, { ...recordResult, retry, skip })
+      remaining.map(async (name) => {
+        const record = await records.get(name)
+        const health = await checkRemainingRegion(family, name, { ...record, retry, skip })
         throwIfInterrupted(family.io.signal)
         request.onRegion?.(summarizeRegion(health), family.settings.name)
         return health
@@ -115,7 +117,8 @@ export class FamilyFailover {
     // This can't wait for the last screen, since a repair may start applications there.
     for (const message of describeNotFailedBack(checked))
       family.io.report({ type: 'warning', message })
-    const run = new FamilyFailover(family, skip, request, checked)
+    const outageWrites = (await Promise.all(records.values())).map(({ write }) => write)
+    const run = new FamilyFailover(family, skip, request, outageWrites, checked)
     for (const health of checked.filter(({ name }) => run.regionsToStart.includes(name)))
       run.startPlans.push(...(await planStart(health, await run.#listBackups(health))))
     return run
@@ -125,6 +128,8 @@ export class FamilyFailover {
     readonly family: FamilyContext,
     readonly skip: Skip,
     readonly request: FailoverRequest,
+    /** How the outage's write has ended in each Region. Empty in a dry run, or if none is lost. */
+    readonly outageWrites: readonly OutageWrite[],
     /** The last check of each remaining Region. */
     public checked: readonly TimedRegionHealth[],
   ) {
@@ -246,11 +251,7 @@ export class FamilyFailover {
    * Returns a `Skip` of the Regions that a repair isn't for, so that an error in one of those can't
    * keep another Region stopped.
    */
-  #skipAllExcept(candidates: readonly TimedRegionHealth[]): Skip {
-    // A repair merges its Regions' histories, so a Region whose state belongs to other clusters is
-    // left for a separate run.
-    const withOwnState = candidates.filter(({ name }) => !this.family.states.isForeign(name))
-    const toRepair = withOwnState.length > 0 ? withOwnState : candidates
+  #skipAllExcept(toRepair: readonly TimedRegionHealth[]): Skip {
     const others = this.checked.filter((health) => !toRepair.includes(health))
     return this.skip.withRegions(others.map(({ name }) => name))
   }

@@ -22,7 +22,6 @@ import {
   desiredGeneration,
   fallbackGeneration,
   generationById,
-  isKnownCredential,
 } from '../../family/state/history.js'
 import { BASE_KIND } from '../../rotation/kinds/base.js'
 import type { RegionWithUsers } from '../../rotation/model/change-context.js'
@@ -78,13 +77,6 @@ function needsFailover(
   const { settings } = context.family
   const { region } = listed
   if (driftedCredentials(settings, region, region.state.document).length > 0) return false
-  // A state of other clusters doesn't say which password these applications have. Only a secret
-  // can.
-  const isForeign = context.family.states.isForeign(region.name)
-  const isConfirmedBySecret = region.secrets.some(
-    ({ credential }) => credential && isKnownCredential(region.state.document, credential),
-  )
-  if (isForeign && !isConfirmedBySecret) return false
   if (started.includes(region.name) || owesAfterChange(listed)) return true
   return CONDITIONS[conditionInChange(context, listed)].needsRepair
 }

@@ -1,6 +1,5 @@
 // What a failover finds out about one Region that is neither lost nor skipped.
 
-import { fetchCallerLabel } from '../../aws/aws.js'
 import type { RestorePoint } from '../../check/backups.js'
 import { checkRegion, type RegionCheckRequest } from '../../check/check-region.js'
 import {
@@ -8,18 +7,10 @@ import {
   type RegionHealth,
   readableRegionsByName,
 } from '../../check/region-health.js'
-import {
-  catchExpected,
-  hasCode,
-  LockstepError,
-  throwIfInterrupted,
-  withoutErrors,
-} from '../../core/errors/errors.js'
+import { catchExpected, withoutErrors } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
-import type { Skip } from '../../core/model/skip.js'
 import type { Step } from '../../core/steps/step.js'
-import { UntrustedText } from '../../core/text/printable.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import { countKeys } from '../../family/keys/compare-keys.js'
 import { deliverPasswordStep } from '../../family/next-step/delivery.js'
@@ -27,9 +18,8 @@ import type { Condition } from '../../family/regions/condition.js'
 import { CONDITIONS, owesAfterChange } from '../../family/regions/condition.js'
 import { startedClusters } from '../../family/regions/targets.js'
 import { type Finding, sortBySeverity } from '../../family/results/findings.js'
-import type { Outage } from '../../family/state/document.js'
 import { isPending } from '../../family/state/history.js'
-import { beginOutage, outagesSinceFailback } from '../../family/state/outages.js'
+import { outagesSinceFailback } from '../../family/state/outages.js'
 import type { RecoveredRegion } from '../recovery.js'
 import { createClusterSteps } from './start-plan.js'
 
@@ -67,34 +57,6 @@ export async function checkRemainingRegion(
   if (checkedCondition(health) !== 'works') return { ...health, workedAt: null }
   notePending(health)
   return { ...health, workedAt: isoTime(family.clock.now()) }
-}
-
-/**
- * Writes an open outage into one Region's state, which puts scheduled jobs on hold. It also ends
- * another run's lease there, unless that run is changing the Region.
- * @returns the Region's clusters and any error of the write, for the Region's check
- */
-export async function recordOutage(
-  family: FamilyContext,
-  name: RegionName,
-  { lost, at, reason }: Pick<Skip, 'lost'> & Pick<Outage, 'at' | 'reason'>,
-): Promise<RegionCheckRequest> {
-  const [listed, state, caller] = await Promise.all([
-    catchExpected(family.listClusters(name)),
-    catchExpected(family.states.readUnchecked(name)),
-    fetchCallerLabel(family.aws, family.scopeOf(name)),
-  ])
-  if (state instanceof LockstepError) return { listed, stateError: state }
-  // Write nothing in these two cases, which the Region's check reports. Without the family's
-  // cluster, this may be the state of another account.
-  if (state.damage || hasCode(listed, 'CLUSTER_NOT_FOUND')) return { listed }
-  throwIfInterrupted(family.io.signal)
-  const written = state.updateWithoutLease((draft) => {
-    beginOutage(draft, lost, { at, reason, by: new UntrustedText(caller) })
-    // A run that is changing this Region may have stopped it, so only a repair may take its lease.
-    if (draft.changing === null) draft.lease = null
-  })
-  return { listed, stateError: (await catchExpected(written)) ?? undefined }
 }
 
 /**

@@ -77,6 +77,8 @@ export async function planStart(
   backups: readonly RestorePoint[],
 ): Promise<StartPlan[]> {
   const { family, name } = health
+  // The new HSMs would cost money, and a foreign state has no password that they may get.
+  if (family.states.isForeign(name)) return []
   const plans: StartPlan[] = []
   for (const listed of health.clusters ?? []) {
     const cluster = family.settings.members.find(({ clusterId }) => clusterId === listed.clusterId)

@@ -39,7 +39,6 @@ export class FamilyStates {
   readonly #backends = new Map<RegionName, StateBackend>()
   readonly #fileKeys = new Map<string, FileKey>()
   readonly #foreignErrors = new Map<RegionName, LockstepError>()
-  #allowsForeign = false
 
   constructor(
     private readonly family: StateDependencies,
@@ -89,13 +88,31 @@ export class FamilyStates {
    * This can't notice that families in different files share a state for the same clusters. It also
    * passes if we have seen no certificate, as when `password get` reads a Region that has only
    * backups.
-   * @throws {LockstepError} `STATE_UNUSABLE` if the state is foreign, except after `allowForeign`
+   * @throws {LockstepError} `STATE_UNUSABLE` if the state is foreign
    */
   async requireNotForeign(state: StoredState): Promise<void> {
-    const expected = certificateIn(this.family, state.region)
-    const stored = state.document.certificate
-    state.setCertificate(expected)
-    if (expected && stored && expected !== stored) await this.#refuseForeign(state.region)
+    state.setCertificate(certificateIn(this.family, state.region))
+    if (this.hasOtherCertificate(state)) await this.#refuseForeign(state.region)
+  }
+
+  /** Tells whether a state's certificate differs from that of the clusters listed so far. */
+  hasOtherCertificate({ region, document }: StoredState): boolean {
+    const expected = certificateIn(this.family, region)
+    return expected !== null && document.certificate !== null && expected !== document.certificate
+  }
+
+  /**
+   * Tells whether a state is foreign, or seems so. If AWS has shown no certificate, the only sign
+   * is that the state records clusters, and none of them is the family's. That is no proof, since
+   * the family's cluster may have replaced them.
+   */
+  mayBeForeign(state: StoredState): boolean {
+    if (certificateIn(this.family, state.region) !== null) return this.hasOtherCertificate(state)
+    const recordedIds = Object.keys(state.document.clusters)
+    const { members } = this.family.settings
+    return (
+      recordedIds.length > 0 && !members.some(({ clusterId }) => recordedIds.includes(clusterId))
+    )
   }
 
   /** Returns the error for a damaged state, and null for a valid one. */
@@ -112,11 +129,6 @@ export class FamilyStates {
         command: family.command(family.settings.repairedBy, { 'take-over': true }),
       },
     )
-  }
-
-  /** Makes later reads warn of a foreign state instead of throwing. Only a failover does that. */
-  allowForeign(): void {
-    this.#allowsForeign = true
   }
 
   /** Tells whether a read has found a Region's state to be foreign. */
@@ -142,11 +154,10 @@ export class FamilyStates {
   }
 
   /**
-   * Remembers that a Region's state is foreign, and throws. After `allowForeign`, it warns once
-   * instead. No flag overrides the error, since a repair would set the other clusters' passwords on
-   * the family's clusters.
+   * Remembers that a Region's state is foreign, and throws. No flag overrides the error, since a
+   * repair would set the other clusters' passwords on the family's clusters.
    */
-  async #refuseForeign(region: RegionName): Promise<void> {
+  async #refuseForeign(region: RegionName): Promise<never> {
     const { family } = this
     const { name, state, stateName } = family.settings
     const account =
@@ -157,10 +168,8 @@ export class FamilyStates {
     )
     const remedy = `Check the AWS profile, or give ${name} another "${stateName}", and secrets that no other family uses.`
     const error = new LockstepError('STATE_UNUSABLE', message, remedy)
-    const isFirstTime = !this.#foreignErrors.has(region)
     this.#foreignErrors.set(region, error)
-    if (!this.#allowsForeign) throw error
-    if (isFirstTime) family.io.report({ type: 'warning', message })
+    throw error
   }
 
   /** Returns the key that encrypts a Region's `file:` state. It isn't unlocked yet. */

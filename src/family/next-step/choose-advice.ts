@@ -38,7 +38,7 @@ export function chooseAdvice(inputs: AdviceInputs): Advice | null {
   const advice = chooseByPriority(inputs)
   if (inputs.foreignStateError === undefined) return advice
 
-  // Only a failover can go on with a state that belongs to other clusters.
+  // A foreign state stops every change but a failover, which still serves the other Regions.
   const { remedy } = inputs.foreignStateError
   if (advice && commandNameOf(advice.action) === 'dr failover')
     return remedyThen(remedy, withoutAlternative(advice))

@@ -74,7 +74,10 @@ export async function fetchAllRegions<Result extends Pick<RegionResponse, 'state
   }))
 
   for (;;) {
-    const states = withoutErrors([...responses.values()].map(({ state }) => state))
+    // An outage in a foreign state is another family's.
+    const states = withoutErrors([...responses.values()].map(({ state }) => state)).filter(
+      (state) => !family.states.hasOtherCertificate(state),
+    )
     const lost = lostRegions(
       settings,
       states.map((state) => ({ state })),

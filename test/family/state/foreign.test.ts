@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../../src/check/check-family.js'
 import { Secret } from '../../../src/core/text/secret.js'
+import type { FailoverRequest } from '../../../src/dr/failover/family-failover.js'
 import { getPassword } from '../../../src/password-delivery/get-password.js'
 import { rotateAdmins } from '../../../src/rotation/rotate-admins.js'
 import { readStatus } from '../../../src/status/status-report.js'
@@ -12,12 +13,14 @@ import { commandsIn } from '../../assertions/screens.js'
 import { runOnFleet } from '../../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../../harness/in-process-utilities.js'
 import { simulate } from '../../harness/simulator.js'
+import { HSM_WRITES } from '../../world/calls.js'
 import { A, ADMIN_STATE, AP, B, C, EU, STATE, US, USER } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
 import { rotatedWorld, type World } from '../../world/world.js'
 
 const FOREIGN = 'belongs to other clusters'
 const OTHER_CERTIFICATE = '0'.repeat(64)
+const OTHER_CLUSTER = 'cluster-zzzzzzzzzzz'
 const WITH_BACKUPS = { clusters: [{ region: US, hsms: 1 }], backupRegions: [EU] }
 
 afterAll(runUtilitiesInProcess())
@@ -94,21 +97,65 @@ test("a foreign state isn't merged, and another Region's trouble leads to no rep
   }
 })
 
-test('a failover only warns, and keeps the histories apart', async () => {
-  const world = await rotatedWorld()
-  makeForeign(world, EU)
-  world.hsms.lock(USER)
-  const { next } = await failOver(world)
-  expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US}`])
-  expect((await failOver(world)).outcome).toBe('done')
-  expect(world.events.filter(({ type }) => type === 'warning')).toHaveLength(1)
-  expect(world.acceptsPublished(EU)).toBe(true)
-  expect(world.acceptsPublished(AP)).toBe(true)
-  expect(JSON.stringify(world.state(AP)?.decisions)).not.toContain('stranger')
-  expect(world.state(EU)?.certificate).toBe(OTHER_CERTIFICATE)
+describe('a failover', () => {
+  test.each([
+    'works',
+    'is locked',
+  ])('leaves a foreign state and its Region alone, and offers another that %s', async (how) => {
+    const world = await rotatedWorld()
+    makeForeign(world, EU)
+    if (how === 'is locked') world.hsms.lock(USER)
+    const { outcome, regions, findings, next } = await failOver(world)
+    expect(outcome).toBe('partial')
+    expect(regions.map(({ works }) => works)).toEqual([null, true])
+    expect(findings[0]).toMatchObject({ code: 'STATE_UNUSABLE', region: EU })
+    expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US}`])
+    for (const name of ['PutSecretValue', 'login', ...HSM_WRITES])
+      expect(world.calls.matching({ name, region: EU }).length).toBe(0)
+    expect(world.acceptsPublished(AP)).toBe(true)
+    expect(JSON.stringify(world.state(AP)?.decisions)).not.toContain('stranger')
+  })
+
+  test("doesn't write a foreign state while CloudHSM's API fails", async () => {
+    const world = await rotatedWorld()
+    makeForeign(world, EU)
+    world.cloud.write(EU, STATE, world.cloud.read(EU, STATE)?.replaceAll(B, OTHER_CLUSTER) ?? '')
+    world.calls.at({ name: 'DescribeClusters' }, 'deny', 'always')
+    await failOver(world)
+    expect(world.state(EU)?.outages).toEqual([])
+    expect(world.state(AP)?.outages).toHaveLength(1)
+  })
+
+  test("waits for a clone's certificate before it writes where there are only backups", async () => {
+    const clusters = [US, AP].map((region) => ({ region, hsms: 1 }))
+    const world = await rotatedWorld({ ...WITH_BACKUPS, clusters })
+    makeForeign(world, EU)
+    world.calls.latencyMs = ({ name }) => (name === 'DescribeClusters' ? 2000 : 50)
+    await failOver(world)
+    expect(world.state(EU)?.outages).toEqual([])
+  })
+
+  test('starts no cold cluster whose state is foreign', async () => {
+    const world = await rotatedWorld({
+      clusters: [
+        { region: US, hsms: 1 },
+        { region: EU, hsms: 0 },
+      ],
+    })
+    makeForeign(world, EU)
+    expect((await failOver(world, { start: [EU] })).outcome).toBe('partial')
+    expect(world.calls.matching({ name: 'CreateHsm' })).toEqual([])
+  })
+
+  test("doesn't take the lost Regions from a foreign state", async () => {
+    const world = await rotatedWorld()
+    await failOver(world)
+    for (const region of [EU, AP]) makeForeign(world, region)
+    expect((await errorOf(failOver(world, { lost: [] }))).code).toBe('USAGE')
+  })
 })
 
-test('a foreign admin-state stops everything that reads it, except a failover', async () => {
+test('a foreign admin-state stops everything that needs the admin, and no more', async () => {
   const world = await rotatedWorld({ secondAdmin: true })
   const rotate = () =>
     world.run((family) => rotateAdmins(family, { confirm: world.confirm, takeOver: true }))
@@ -117,9 +164,11 @@ test('a foreign admin-state stops everything that reads it, except a failover', 
   const get = () => world.run((family) => getPassword(family, { admin: true, region: EU }))
   for (const command of [rotate, get, () => world.change('rotate')])
     expect((await errorOf(command())).message).toContain(FOREIGN)
+  expect((await failOver(world)).outcome).toBe('done')
   world.hsms.lock(USER, EU)
-  await failOver(world)
-  expect(world.acceptsPublished(EU)).toBe(true)
+  const { error, regions } = await failOver(world)
+  expect(error?.message).toContain(FOREIGN)
+  expect(regions.map(({ works }) => works)).toEqual([false, true])
 })
 
 test.each([
@@ -160,6 +209,8 @@ function makeForeign(world: World, region: string, name = STATE): void {
   world.cloud.write(region, name, JSON.stringify({ ...state, certificate: OTHER_CERTIFICATE }))
 }
 
-function failOver(world: World) {
-  return world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+function failOver(world: World, flags: Partial<FailoverRequest> = {}) {
+  return world.run((family) =>
+    failOverOne(family, { lost: [US], confirm: world.confirm, ...flags }),
+  )
 }
