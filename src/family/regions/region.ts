@@ -143,12 +143,12 @@ export function replacesPublishedPassword(
   next: readonly Credential[],
 ): boolean {
   const { document } = region.state
+  const isSwitching =
+    isAfterChangeOwed(document) && region.clusters.some(({ hsms }) => hsms.length > 0)
   const isReplaced = next.some((credential) => {
     if (published.some(({ user }) => sameUser(user, credential.user)))
       return !includesCredential(published, credential)
-    return (
-      isAfterChangeOwed(document) && !isInUseDuringSwitch(document, region.clusters, credential)
-    )
+    return isSwitching && !isInUseDuringSwitch(document, region.clusters, credential)
   })
   // If lockstep can't see a user's password, assume that the applications have a different one.
   const isUnpublished =
