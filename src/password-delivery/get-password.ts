@@ -1,8 +1,8 @@
 // The `password get` command: reads a password from the state, and hands it to a file or command.
 
-import { isTransient } from '../aws/errors.js'
 import {
   catchExpected,
+  hasCode,
   LockstepError,
   Message,
   Quotation,
@@ -216,13 +216,14 @@ function withHookDefaults(
 }
 
 /**
- * Checks that this AWS account has the family's clusters. If CloudHSM's API has a temporary fault,
- * such as an outage or throttling, it only warns, since a password may be needed most at such a time.
+ * Checks that this AWS account has the family's clusters. If CloudHSM's API is down, throttles or
+ * fails, it only warns, since a password may be needed most at such a time. A denied request or a
+ * failed sign-in stays an error, because either can mean that the account is wrong.
  */
 async function checkAccount(family: FamilyContext, region: RegionName): Promise<void> {
   const error = await catchExpected(requireOwnAccount(family, region))
   if (error === undefined) return
-  if (!isTransient(error)) throw error
+  if (!hasCode(error, 'AWS_UNREACHABLE', 'AWS_FAILED')) throw error
   family.io.report({
     type: 'warning',
     message: error.text.withPrefix("Can't check that this password is for your clusters: "),

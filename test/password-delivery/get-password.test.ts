@@ -115,11 +115,14 @@ describe('password get', () => {
     expect((await get(world, { region: EU })).password.equals(FIRST_PASSWORD)).toBe(true)
   })
 
-  test("it only warns if CloudHSM's API throttles", async () => {
+  test.each([
+    'ThrottlingException',
+    'CloudHsmServiceException',
+  ])("it only warns if CloudHSM's API answers with %s", async (name) => {
     const world = await rotatedWorld()
-    const throttled = Object.assign(new Error('Rate exceeded'), { name: 'ThrottlingException' })
+    const fault = Object.assign(new Error(name), { name })
     const { password } = await world.run((family) => {
-      const error = awsError(throttled, 'DescribeClusters', family.scopeOf(US))
+      const error = awsError(fault, 'DescribeClusters', family.scopeOf(US))
       jest.spyOn(family, 'listClusters').mockRejectedValue(error)
       return getPassword(family, {})
     })
