@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals'
+import { LockstepError } from '../../src/core/errors/errors.js'
 import { rotateIfDue } from '../../src/rotation/schedule.js'
 import { errorOf } from '../assertions/errors.js'
 import { EU, type Layout, US, USER } from '../world/layout.js'
@@ -46,6 +47,26 @@ test("a missing before-change doesn't keep a failover from repairing a Region", 
   world.hsms.lock(USER, EU)
   await world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
   expect(world.applicationsWork(EU)).toBe(true)
+})
+
+test.each([
+  false,
+  true,
+])('a failover that ignores an owed after-change says so (alternate: %s)', async (alternate) => {
+  const world = new World({ hooks: true, alternate })
+  for (const region of world.settings.regions) world.hsms.makeKey(region, 'signing')
+  world.calls.at({ name: 'after-change', region: EU }, 'kill-before')
+  await world.startChange('rotate').stopped()
+  const hooks = { 'before-change': undefined, 'after-change': undefined }
+  world.settings = { ...world.settings, hooks }
+  const settingsError = new LockstepError('SETTINGS_INVALID', "after-change isn't inside a family")
+  const { outcome, findings } = await world.run((family) =>
+    failOverOne(family, { lost: [US], confirm: world.confirm, settingsError }),
+  )
+  expect(outcome).toBe('partial')
+  expect(findings.map(({ message }) => message).join()).toContain(
+    `no after-change has run in ${EU},`,
+  )
 })
 
 /** Returns a rotated world whose host has since lost the commands of both hooks. */

@@ -5,7 +5,7 @@ import {
   observationsOfChecks,
   readableRegionsByName,
 } from '../../check/region-health.js'
-import type { LockstepError } from '../../core/errors/errors.js'
+import { type LockstepError, Message } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { formatList } from '../../core/text/format.js'
 import type { RunFacts } from '../../family/next-step/facts.js'
@@ -124,10 +124,25 @@ function outcomeOf(
   return allWork && (repairs.length === 0 || !checked.some(needsRepair)) ? 'done' : 'partial'
 }
 
-/** Returns a finding if the failover has ignored settings, which may have been the family's hooks. */
-function settingsFindings({ request }: FamilyFailover): Finding[] {
+/**
+ * Returns the findings for settings that the failover has ignored. If `after-change` was among them,
+ * a repair has ended without it, and no later run knows that it's still needed.
+ */
+function settingsFindings({ family, request, repairs }: FamilyFailover): Finding[] {
+  if (!request.settingsError) return []
   const findings = new Findings(null)
-  if (request.settingsError) findings.addError(request.settingsError, 'error')
+  findings.addError(request.settingsError, 'error')
+  const repaired = repairs.flatMap((repair) => ('working' in repair ? repair.working : []))
+  if (repaired.length > 0 && !family.settings.hooks['after-change'])
+    findings.add(
+      'error',
+      'SETTINGS_INVALID',
+      new Message(
+        `no after-change has run in ${formatList(repaired)}, so applications may be down there`,
+        "Restart them yourself. Failing over again won't do that.",
+      ),
+      `Restart the applications in ${formatList(repaired)}.`,
+    )
   return findings.all
 }
 
