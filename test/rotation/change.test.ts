@@ -674,7 +674,7 @@ describe('a repair', () => {
     const world = new World()
     for (const region of ALL) world.overwriteSecret(region, OTHER_PASSWORD)
     world.calls.at({ name: 'PutSecretValue', secret: world.secretOf(), region: US }, 'deny', 2)
-    expect((await world.change('rotate')).outcome).toBe('paused')
+    expect((await world.change('rotate', { answersYes: true })).outcome).toBe('paused')
     await world.change('repair')
     expect(workingRegions(world)).toEqual(ALL)
   })

@@ -130,7 +130,7 @@ test('a decision has ended if any Region says so', async () => {
 test('without a rollback, the next step brings back a password that a secret still has', async () => {
   const world = new World({ hooks: true })
   world.hsms.lock(USER)
-  await world.change('rotate', { pauseBefore: AP })
+  await world.change('rotate', { pauseBefore: AP, answersYes: true })
   const { remedy } = await errorOf(world.change('rollback'))
   expect(commandsIn(remedy).join()).toBe('lockstep repair payments --current-password prompt')
   await world.change('repair', {

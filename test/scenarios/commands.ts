@@ -106,6 +106,9 @@ export async function runCommand(
   const skip = skipping(...line.skip)
   const typed = line.isTyped ? current.map(({ password }) => password) : []
   world.typed.splice(0, Infinity, ...typed, ...typed)
+  // The secret is always the family's own, so a person agrees to overwrite it. Nobody answers a job.
+  family.io.askYesNo = async (question) =>
+    command !== 'job' && question.includes("another family's secret")
   function flagOf({ user, password }: Credential): UserPasswordFlag {
     return { user: user.name, source: world.sourceOf(password) }
   }

@@ -9,6 +9,8 @@ import { runChange } from '../../src/rotation/run-change.js'
 /** A request, with the flags that only some commands have. */
 export interface ChangeOptions extends ChangeRequest, RotationOptions {
   readonly restart?: boolean | undefined
+  /** Whether a person says yes to the questions that `--yes` doesn't answer. */
+  readonly answersYes?: boolean
 }
 
 const KINDS = {
@@ -29,5 +31,6 @@ export function change(
   name: ChangeName,
   options: ChangeOptions,
 ): Promise<ChangeResult> {
+  if (options.answersYes) family.io.askYesNo = async () => true
   return runChange(family, KINDS[name](options), options)
 }

@@ -84,7 +84,7 @@ export function adviceForRefusedInactiveUser(inputs: AdviceInputs): ChangeAdvice
 
 /** Advises a repair if a Region refuses its password, is behind, or has a new HSM. */
 export function adviceForRegionToRepair(inputs: AdviceInputs): ChangeAdvice | null {
-  const { regions, status, refusing } = inputs
+  const { regions, status } = inputs
   const isNeeded = status.regions.some((region) => needsRepairNow(inputs, region))
   if (!isNeeded || !canRepair(inputs)) return null
   const repair = adviseRepair(inputs)
@@ -92,10 +92,7 @@ export function adviceForRegionToRepair(inputs: AdviceInputs): ChangeAdvice | nu
   if (refused[0] === undefined) return repair
 
   // A refused password may also mean that a person has changed it, above all if no Region accepts it.
-  const isRefusedEverywhere = status.regions.every(
-    ({ region, clusters }) =>
-      refusing.includes(region) || clusters.every(({ hsms }) => hsms.length === 0),
-  )
+  const isRefusedEverywhere = refusesEverywhere(inputs)
   const unlockedUser = refused.find(({ isLocked }) => !isLocked)?.user
   if (unlockedUser === undefined) {
     const typeNew = adviseTypingNew(inputs, refused[0].user, 'if-password-changed')
@@ -175,6 +172,17 @@ export function failbackAction({ skip, returned, rerunAfterPause }: AdviceInputs
   return { type: 'dr failback', skip: stillLost }
 }
 
+/**
+ * Puts a warning before a repair or a rotation if the secret may be another family's: this family
+ * has no history, and every Region refuses that secret's password.
+ */
+export function withSecretChecked(inputs: AdviceInputs, advice: Advice): Advice {
+  const writesSecret = advice.action.type === 'repair' || advice.action.type === 'rotate start'
+  const mayBeForeign =
+    inputs.history.decisions.length === 0 && inputs.refusing.length > 0 && refusesEverywhere(inputs)
+  return writesSecret && mayBeForeign ? withPrecondition('secret-checked', advice) : advice
+}
+
 /** Returns the same advice for a family whose leases another run holds. */
 export function waitOrTakeOver(advice: ChangeAdvice): Advice {
   return withPrecondition('other-run-ended-or-killed', withTakeOver(advice))
@@ -215,6 +223,14 @@ function adviseChange(
         ? [{ type: 'regions-usable', names: awaited }, ...preconditions]
         : preconditions,
   }
+}
+
+/** Tells whether every Region that has HSMs refuses a published password. */
+function refusesEverywhere({ status, refusing }: AdviceInputs): boolean {
+  return status.regions.every(
+    ({ region, clusters }) =>
+      refusing.includes(region) || clusters.every(({ hsms }) => hsms.length === 0),
+  )
 }
 
 function withTakeOver(advice: ChangeAdvice): ChangeAdvice {

@@ -26,6 +26,7 @@ import {
   adviseRotation,
   canRepair,
   waitOrTakeOver,
+  withSecretChecked,
 } from './change-advice.js'
 import { adviceForOutage, adviceForReturnedRegion, adviseFailback } from './during-outage.js'
 import type { AdviceInputs } from './facts.js'
@@ -36,7 +37,7 @@ const ROTATE_ADMINS: Advice = { action: { type: 'rotate admin' }, reason: 'admin
 /** Returns the advice for a family's most urgent problem, or null if it has none. It does no I/O. */
 export function chooseAdvice(inputs: AdviceInputs): Advice | null {
   const advice = chooseByPriority(inputs)
-  if (inputs.foreignStateError === undefined) return advice
+  if (inputs.foreignStateError === undefined) return advice && withSecretChecked(inputs, advice)
 
   // A foreign state stops every change but a failover, which still serves the other Regions.
   const { remedy } = inputs.foreignStateError

@@ -82,6 +82,7 @@ export type Reason =
 export type Precondition =
   | 'traffic-back'
   | 'network-checked'
+  | 'secret-checked'
   | 'other-run-ended'
   | 'other-run-ended-or-killed'
   | Named<'regions-usable' | 'serving-regions-answer'>
@@ -127,6 +128,8 @@ function formatPrecondition(precondition: Exclude<Precondition, 'traffic-back'>)
   switch (precondition) {
     case 'network-checked':
       return CHECK_NETWORK
+    case 'secret-checked':
+      return `First make sure that "secret" in lockstep.yaml doesn't name another family's secret.`
     case 'other-run-ended':
       return 'If another run is still at work, wait until it has ended.'
     case 'other-run-ended-or-killed':

@@ -35,6 +35,7 @@ import {
 } from '../model/change-context.js'
 import { affectsApplications } from '../model/change-rules.js'
 import { chooseDowntime } from '../model/downtime.js'
+import { requireOwnSecrets } from '../model/own-secrets.js'
 import { inactiveUsersToSet } from '../plan/inactive-user.js'
 import type { Plan, RegionPlan } from '../plan/plan.js'
 import type { RegionGoal } from './goal.js'
@@ -81,7 +82,8 @@ interface PublishedLogins {
 /**
  * Lets the kind of change choose what to set, and tries the passwords that each Region's
  * applications have. Only refusals are written to the state.
- * @throws {LockstepError} what the kind throws, such as `PASSWORD_UNKNOWN` or `LOGIN_REFUSED`
+ * @throws {LockstepError} what the kind throws, such as `PASSWORD_UNKNOWN` or `LOGIN_REFUSED`, and
+ *   `APPROVAL_NEEDED` if a secret may be another family's
  */
 export async function buildGoals(
   plan: LeasedPlan,
@@ -100,6 +102,7 @@ export async function buildGoals(
   )
   // These logins may have changed which Regions are left alone.
   kind.requireReady(plan, givenPasswords)
+  await requireOwnSecrets(plan, desiredPasswords, confirmed)
 
   const goals: RegionGoal[] = []
   const acceptedAtStart: RegionName[] = []

@@ -33,6 +33,7 @@ import {
   generationInUse,
   tryCurrentPassword,
 } from '../model/current-passwords.js'
+import { requireOwnSecrets } from '../model/own-secrets.js'
 import type { PlanNote } from '../model/plan-note.js'
 import { familyNextStep, stepForUnknownPassword } from '../model/remedies.js'
 import { BASE_KIND } from './base.js'
@@ -116,7 +117,7 @@ function requireOnePublishedUser(context: ChangeContext): void {
  * Returns the current passwords if the state lacks any of them and the source cluster accepts
  * those. Storing them makes a rollback possible.
  * @throws {LockstepError} `LOGIN_REFUSED` for a password that a person gave, or `PASSWORD_UNKNOWN`
- * if a job's first rotation would have no rollback
+ * if a job's first rotation would have no rollback. For a job, also as `requireOwnSecrets` does.
  */
 async function verifyCurrentPasswords(
   context: LeasedContext,
@@ -130,6 +131,8 @@ async function verifyCurrentPasswords(
   if (canAdopt && (await tryOnSourceCluster(context, givenPasswords, unknownCredentials)))
     return current
   if (request.scheduledAttempt && history.decisions.length === 0) {
+    // The step below leads to overwriting the secret, which is wrong if it's another family's.
+    await requireOwnSecrets(context, choosePasswords(context, givenPasswords, []), [])
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       "the current password is refused, so a job's first rotation couldn't be rolled back",

@@ -9,6 +9,7 @@ import {
   adviseTypingCurrent,
   adviseTypingNew,
   canRotate,
+  withSecretChecked,
 } from '../../family/next-step/change-advice.js'
 import { type AdviceInputs, adviceInputs, type RunFacts } from '../../family/next-step/facts.js'
 import type { Reason } from '../../family/next-step/instructions.js'
@@ -65,7 +66,7 @@ export function stepForUnknownPassword(context: ChangeContext, user: HsmUserRef)
   const inputs = adviceInputsOfChange(context)
   const typeCurrent = adviseTypingCurrent(inputs, user, 'if-password-known')
   const alternative = canRotate(inputs) ? adviseRotation(inputs, 'if-password-unknown') : undefined
-  return toStep({ ...typeCurrent, alternative }, context.family)
+  return toStep(withSecretChecked(inputs, { ...typeCurrent, alternative }), context.family)
 }
 
 /** Returns what the functions in family/next-step/ need to know about a change's family. */
