@@ -162,7 +162,7 @@ function notesOnBlockedRepair({ checked }: FamilyFailover, error: LockstepError 
   return notes.all
 }
 
-/** Returns the notes on what the failover hasn't checked, or couldn't record. */
+/** Returns the notes on what the failover hasn't checked, and on whether it's recorded. */
 function failoverNotes({
   family,
   skip,
@@ -186,6 +186,9 @@ function failoverNotes({
   }
   if (outageWrites.length > 0 && !outageWrites.includes('written'))
     notes.note('FAILED_OVER', describeFailedWrites(outageWrites))
+  // After nothing but errors, a person would otherwise assume that there is nothing to fail back.
+  if (outageWrites.includes('written') && readableRegionsByName(checked).size === 0)
+    notes.note('FAILED_OVER', 'lockstep has recorded the failover, which lasts until you fail back')
   return notes.all
 }
 

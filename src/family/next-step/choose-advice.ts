@@ -36,11 +36,15 @@ const ROTATE_ADMINS: Advice = { action: { type: 'rotate admin' }, reason: 'admin
 
 /** Returns the advice for a family's most urgent problem, or null if it has none. It does no I/O. */
 export function chooseAdvice(inputs: AdviceInputs): Advice | null {
-  const advice = chooseByPriority(inputs)
-  if (inputs.foreignStateError === undefined) return advice && withSecretChecked(inputs, advice)
+  if (inputs.foreignStateError === undefined) {
+    const advice = chooseByPriority(inputs)
+    return advice && withSecretChecked(inputs, advice)
+  }
 
-  // A foreign state stops every change but a failover, which still serves the other Regions.
+  // A foreign state stops every change but a failover, which still serves the other Regions. Its
+  // remedy takes the place of the blocker's, which is usually the same.
   const { remedy } = inputs.foreignStateError
+  const advice = chooseByPriority(inputs.failover ? { ...inputs, blockerRemedy: null } : inputs)
   if (advice && commandNameOf(advice.action) === 'dr failover')
     return remedyThen(remedy, withoutAlternative(advice))
   return remedy && fromRemedy(remedy)

@@ -16,13 +16,21 @@ describe("the outage's write", () => {
   test.each<[string, (world: World) => CallPattern]>([
     ["CloudHSM's API fails", () => ({ name: 'DescribeClusters' })],
     ["the applications' secret can't be read", (world) => ({ secret: world.secretOf() })],
-    ["another Region's write fails", () => ({ ...STATE_WRITE, region: AP })],
   ])('counts as done although %s', async (_, failingCalls) => {
     const world = await rotatedWorld(SCHEDULED)
     world.calls.at(failingCalls(world), 'deny', 'always')
     const result = await failOverFromSource(world)
     expect(world.state(EU)?.outages).toHaveLength(1)
-    expect(reportOnWrite(result)).toEqual({ holdsJobs: true, note: undefined })
+    expect(reportOnWrite(result)).toEqual({
+      holdsJobs: true,
+      note: expect.stringContaining('has recorded'),
+    })
+  })
+
+  test("counts as done although another Region's write fails", async () => {
+    const world = await rotatedWorld(SCHEDULED)
+    world.calls.at({ ...STATE_WRITE, region: AP }, 'deny', 'always')
+    expect(reportOnWrite(await failOverFromSource(world))).toEqual({ holdsJobs: true })
   })
 
   test.each([

@@ -110,6 +110,7 @@ describe('a failover', () => {
     expect(regions.map(({ works }) => works)).toEqual([null, true])
     expect(findings[0]).toMatchObject({ code: 'STATE_UNUSABLE', region: EU })
     expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US}`])
+    expect(next?.instruction.match(/AWS profile/g)).toHaveLength(1)
     for (const name of ['PutSecretValue', 'login', ...HSM_WRITES])
       expect(world.calls.matching({ name, region: EU }).length).toBe(0)
     expect(world.acceptsPublished(AP)).toBe(true)
