@@ -142,17 +142,25 @@ function cellsOfFailback(failback: FailbackResult): Text[] {
   if (error || !changed)
     return [paint('warning', "don't move it yet"), '-', describeCopies(failback)]
   const wasSet = returned.some((region) => change?.converged.includes(region))
+  const hasUnusable = returned.some((region) => hasUnusableCluster(failback, region))
   const wasCompared = failback.regions.some(({ keys }) => keys !== null)
   return [
-    listReturned(failback) || '-',
+    listReturned(failback) || (hasUnusable ? paint('warning', "don't move it yet") : '-'),
     wasSet ? 'was set' : 'up to date',
     describeCopies(failback) || (wasCompared ? 'none' : '-'),
   ]
 }
 
-/** Lists the Regions that have returned and work. Empty if there are none. */
-function listReturned({ regions, returned }: FailbackResult): string {
-  return listWorkingRegions({ regions: regions.filter(({ region }) => returned.includes(region)) })
+/** Lists the Regions that have returned and can take the traffic. Empty if there are none. */
+function listReturned(failback: FailbackResult): string {
+  const regions = failback.regions.filter(
+    ({ region }) => failback.returned.includes(region) && !hasUnusableCluster(failback, region),
+  )
+  return listWorkingRegions({ regions })
+}
+
+function hasUnusableCluster({ findings }: FailbackResult, name: string): boolean {
+  return findings.some(({ code, region }) => code === 'CLUSTER_UNUSABLE' && region === name)
 }
 
 function describeCopies({ keys }: FailbackResult): string {

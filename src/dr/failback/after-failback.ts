@@ -41,7 +41,9 @@ export function adviceAfterFailback(
   inputs: AdviceInputs,
   { outcome, error, findings }: Pick<ChangeResult, 'outcome' | 'error' | 'findings'>,
 ): Advice | null {
-  const advice = chooseAdvice(inputs)
+  // A resume or a repair would be refused while a cluster isn't ACTIVE, so its remedy comes first.
+  const blockerRemedy = findings.find(({ code }) => code === 'CLUSTER_UNUSABLE')?.remedy ?? null
+  const advice = chooseAdvice({ ...inputs, blockerRemedy })
   // A password that has fallen due meanwhile is left to the next job.
   if (outcome === 'done' || !advice) return null
   const { action } = advice

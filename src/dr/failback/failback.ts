@@ -3,6 +3,7 @@
 // - kind.ts chooses the Regions that get the password.
 // - rejoin.ts copies the keys and ends the outage, and explains why a failback waits for keys.
 // - rotation/apply/returning-regions.ts has the two points at which the change calls rejoin.ts.
+// - returning-clusters.ts reports what is still wrong with the clusters that have returned.
 // - after-failback.ts chooses the next step.
 
 import { noteColdClusterCost } from '../../check/check-region.js'
@@ -10,6 +11,7 @@ import { distinctBy } from '../../core/collections.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
+import { describeSingleHsm } from '../../core/model/cluster-health.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { Families } from '../../family/context/families.js'
 import type { FamilyContext } from '../../family/context/family.js'
@@ -194,7 +196,7 @@ function concludeFailback(
  */
 function findingsAfterFailback(
   { family, regions }: PlannedChange,
-  { syncs }: FailbackRejoin,
+  { syncs, returning }: FailbackRejoin,
   status: Status,
 ): Finding[] {
   const findings = new Findings(null)
@@ -211,16 +213,16 @@ function findingsAfterFailback(
         { needs: 'failback' },
       )
   }
+  const clusters = regions.flatMap(({ region }) => region.clusters)
+  const returned = clusters.filter(({ region }) => returning.includes(region))
+  for (const message of returned.flatMap((cluster) => describeSingleHsm(cluster) ?? []))
+    findings.note('ONE_HSM', message)
   if (syncs.length === 0)
     findings.note(
       'NOT_CHECKED',
       "Keys weren't compared, so any that were made during the outage may be missing",
     )
-  noteColdClusterCost(
-    family.settings,
-    regions.flatMap(({ region }) => region.clusters),
-    findings,
-  )
+  noteColdClusterCost(family.settings, clusters, findings)
   noteUncheckedAppPassword(family.settings, findings)
   return findings.all
 }

@@ -13,7 +13,7 @@
 // doesn't wait for the keys of `--except`, and compares none with `--no-keys` or with CMU.
 
 import { distinctBy } from '../../core/collections.js'
-import { Listing, LockstepError, Message, Quotation } from '../../core/errors/errors.js'
+import { Listing, LockstepError, Message, Quotation, settleAll } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import type { Step } from '../../core/steps/step.js'
@@ -44,6 +44,7 @@ import type {
 } from '../../rotation/model/change-kind.js'
 import { regionNames } from '../../rotation/plan/stages.js'
 import { UnsyncedKeysError } from './after-failback.js'
+import { checkReturningClusters } from './returning-clusters.js'
 
 /** The options of `dr failback` that concern keys. */
 export interface FailbackKeyOptions extends Pick<KeySyncScope, 'yes' | 'except'> {
@@ -86,7 +87,8 @@ export class FailbackRejoin implements RejoinHandler {
 
   /**
    * Copies the keys that any running cluster still lacks, and then ends the outage in every Region.
-   * @returns the findings that don't keep the outage open, such as keys made since the plan
+   * @returns the findings that don't keep the outage open, such as a DEGRADED HSM, or keys
+   *   made since the plan
    * @throws {LockstepError} `LOGIN_REFUSED` if no login has shown that a returning Region works, or
    *   `UnsyncedKeysError` if keys are still missing. The outage then stays open.
    */
@@ -105,6 +107,9 @@ export class FailbackRejoin implements RejoinHandler {
     const { findings = [], error } = plan ? await this.#copyKeysOrThrow(plan, plan.to) : {}
     if (error) throw error
     const coldFindings = this.#findingsForColdRegions(remaining)
+    const clusterFindings = await settleAll(
+      returning.map(({ region }) => checkReturningClusters(run.family, region)),
+    )
 
     // The returning Regions are written first. One may have an open outage from before, which would
     // otherwise take effect again if this run were killed between the writes.
@@ -121,7 +126,7 @@ export class FailbackRejoin implements RejoinHandler {
     const keyFindings = findings.map((finding) =>
       finding.needs ? { ...finding, remedy: null } : finding,
     )
-    return [...keyFindings, ...coldFindings]
+    return [...clusterFindings.flat(), ...keyFindings, ...coldFindings]
   }
 
   /**
