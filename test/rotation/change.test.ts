@@ -842,7 +842,7 @@ describe('with alternate', () => {
 
   test("a user that sees no key at all stops nothing, but the change isn't done", async () => {
     const world = await rotatedWorld({ alternate: true, keys })
-    world.hsms.shareKeys([], B)
+    for (const { hsm } of world.hsms.in(B)) hsm.keys.clear()
     expect(await world.change('repair')).toMatchObject({
       outcome: 'partial',
       working: [US, AP],
@@ -865,7 +865,7 @@ describe('with alternate', () => {
     const listing = { name: 'login', user: USER, region: EU }
     world.calls.at(listing, () => world.hsms.setPassword(USER, OTHER_PASSWORD, EU), 2)
     expect((await world.change('rotate')).outcome).toBe('partial')
-    expect((await world.change('repair')).outcome).toBe('done')
+    expect((await world.change('repair')).outcome).toBe('partial')
     expect(failedLogins(world)).toBe(1)
     expect(workingRegions(world)).toEqual(ALL)
   })

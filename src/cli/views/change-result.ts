@@ -233,7 +233,7 @@ function applicationsCell(
   const hook = restarted.includes(region) ? 'restarted, ' : ''
   if (condition === 'cold') return `${hook}no HSMs`
   if (condition === 'works') return `${hook}login works`
-  if (condition === 'without-keys') return paint('failed', `${hook}no keys`)
+  if (condition === 'without-keys') return paint('failed', `${hook}may lack keys`)
   if (isRefusing(condition)) return paint('failed', `${hook}login refused`)
   return paint('unknown', `${hook}login not verified`)
 }

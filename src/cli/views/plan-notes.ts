@@ -55,6 +55,8 @@ function describeNote(note: PlanNote): string | string[] {
       return describeMissingUser(note)
     case 'switches-user':
       return `Applications switch to ${note.user}, and the other user shares its keys`
+    case 'shares-keys':
+      return `The other user shares its keys with ${note.user}, if lockstep has its password`
     case 'needs-signatures':
       return describeRequiredSigners(note.signers, note.writesPerTarget)
   }

@@ -40,6 +40,7 @@ function namesCostOrRisk(note: PlanNote, { stages }: PlanEffects): boolean {
     case 'undoes-rotation':
     case 'already-rolled-back':
     case 'nothing-to-resume':
+    case 'shares-keys':
     case 'no-admin-rollback':
     case 'finishes-admin-rotation':
     case 'replaces-damaged-state':

@@ -15,7 +15,7 @@ import { formatList, pluralize } from '../../core/text/format.js'
 import { keysDetail } from '../../family/keys/key-findings.js'
 import { isPublicKey } from '../../family/keys/keys.js'
 import { shareOwnKeys } from '../../family/keys/share-keys.js'
-import { noKeysError } from '../../family/logins/login.js'
+import { describeFailedLogins, hasRefused, noKeysError } from '../../family/logins/login.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import type { Finding } from '../../family/results/findings.js'
 import {
@@ -24,6 +24,7 @@ import {
   verifiedCredentials,
 } from '../../family/secrets/credentials.js'
 import { rulesOfLastDecision } from '../../family/state/decisions.js'
+import { userRecord } from '../../family/state/document.js'
 import { isUnfinished, rollbackToSuggest } from '../../family/state/history.js'
 import { wasRefused } from '../../family/state/refusals.js'
 import { rulesOf } from '../model/change-rules.js'
@@ -134,17 +135,22 @@ async function seesNoKey(
 }
 
 /**
- * Returns the credential of the user whose keys must be shared on a cluster, if there is one. A run
- * that finishes an earlier change shares in every Region, since it can't know how far that has got.
+ * Tells whether a stage must share the former user's keys in a Region. A run that finishes an
+ * earlier change shares in every Region, since it can't know how far that has got.
  */
+function mustShare({ family, kind, stages }: StageRun, goal: RegionGoal): boolean {
+  if (!family.settings.alternate) return false
+  if (rulesOf(kind).alwaysSharesKeys) return true
+  const isResuming = stages.flat().some(({ stateBefore }) => isUnfinished(stateBefore))
+  return isResuming || isBeingChanged(goal) || goal.inactiveUsersToSet.length > 0
+}
+
+/** Returns the credential of the user whose keys are shared on a cluster, if lockstep has one. */
 function formerCredential(
-  { family: { settings }, history, stages }: StageRun,
+  { family: { settings }, history }: StageRun,
   goal: RegionGoal,
   { clusterId, state: { document } }: ActiveClusterWithState,
 ): Credential | undefined {
-  const isResuming = stages.flat().some(({ stateBefore }) => isUnfinished(stateBefore))
-  const isNeeded = isResuming || isBeingChanged(goal) || goal.inactiveUsersToSet.length > 0
-  if (!settings.alternate || !isNeeded) return undefined
   const candidates = [
     ...goal.published,
     ...verifiedCredentials(settings, document, clusterId),
@@ -157,6 +163,25 @@ function formerCredential(
 }
 
 /**
+ * Returns the error for a former user whose password lockstep lacks, if a login of that user has
+ * failed on this cluster. Otherwise it returns null, since applications may never have had that user.
+ */
+function earlierRefusal(
+  { family }: StageRun,
+  goal: RegionGoal,
+  cluster: ActiveClusterWithState,
+): LockstepError | null {
+  const refused = family.settings.users
+    .filter((user) => !credentialFor([user], goal.credentials))
+    .find((user) => userRecord(cluster.state.document, cluster.clusterId, user).refused.length > 0)
+  if (refused === undefined) return null
+  return new LockstepError(
+    'LOGIN_REFUSED',
+    describeFailedLogins(formatCluster(cluster), refused, []),
+  )
+}
+
+/**
  * Shares the former user's keys on one cluster, and returns why that has failed, or null.
  * @throws {LockstepError} if the stage can't go on, for example because the next user is refused
  */
@@ -165,10 +190,13 @@ async function shareOnCluster(
   goal: RegionGoal,
   cluster: ActiveClusterWithState,
 ): Promise<LockstepError | null> {
-  const { family, guard, writer, leases, progress } = stage
+  const { family, kind, request, guard, writer, leases, progress } = stage
   const [next] = goal.credentials
+  if (next === undefined || !mustShare(stage, goal)) return null
   const credential = formerCredential(stage, goal, cluster)
-  if (next === undefined || credential === undefined) return null
+  if (credential === undefined)
+    return rulesOf(kind).alwaysSharesKeys ? earlierRefusal(stage, goal, cluster) : null
+  if (request.retry && hasRefused(cluster, credential)) await guard.tryPassword(cluster, credential)
   const sharing = {
     io: family.io,
     guard,

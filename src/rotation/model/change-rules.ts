@@ -33,6 +33,11 @@ interface ChangeRules {
   readonly skipsLost: boolean
   /** With `alternate`, whether it also sets the inactive user on a cluster from a backup. */
   readonly setsInactiveUser: boolean
+  /**
+   * With `alternate`, whether it shares the inactive user's keys even where it switches no user. An
+   * earlier switch may have failed to share them, and the state doesn't remember that.
+   */
+  readonly alwaysSharesKeys: boolean
   /** Whether a stored password that was refused gets one more try, even without `--retry`. */
   readonly retriesRefusedPasswordOnce: boolean
 }
@@ -47,6 +52,7 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: true,
     skipsLost: true,
     setsInactiveUser: false,
+    alwaysSharesKeys: false,
     retriesRefusedPasswordOnce: false,
   },
   repair: {
@@ -57,6 +63,7 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: false,
     skipsLost: true,
     setsInactiveUser: true,
+    alwaysSharesKeys: true,
     retriesRefusedPasswordOnce: false,
   },
   rollback: {
@@ -67,6 +74,7 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: false,
     skipsLost: true,
     setsInactiveUser: false,
+    alwaysSharesKeys: true,
     retriesRefusedPasswordOnce: false,
   },
   failover: {
@@ -78,6 +86,7 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: false,
     skipsLost: false,
     setsInactiveUser: true,
+    alwaysSharesKeys: false,
     // The check with which a failover begins has already retried the refused password.
     retriesRefusedPasswordOnce: false,
   },
@@ -89,6 +98,7 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: false,
     skipsLost: false,
     setsInactiveUser: true,
+    alwaysSharesKeys: false,
     retriesRefusedPasswordOnce: true,
   },
   admins: {
@@ -100,6 +110,7 @@ const CHANGE_RULES: Record<ChangeKindName, ChangeRules> = {
     refusesUnfinished: false,
     skipsLost: false,
     setsInactiveUser: false,
+    alwaysSharesKeys: false,
     retriesRefusedPasswordOnce: false,
   },
 }

@@ -28,6 +28,8 @@ export type PlanNote =
   | MissingUserNote
   /** With `alternate`, applications get this user instead of the other one. */
   | { readonly type: 'switches-user'; readonly user: string }
+  /** With `alternate`, applications keep this user, with whom the other one shares its keys. */
+  | { readonly type: 'shares-keys'; readonly user: string }
   /** Logins or writes must be signed. `signers` has the entries of all targets. */
   | {
       readonly type: 'needs-signatures'

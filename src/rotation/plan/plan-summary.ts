@@ -236,7 +236,7 @@ function plannedWait(plan: Plan): PlannedWait | null {
   }
 }
 
-/** Returns a note for each user of `alternate` that applications would switch to. */
+/** Returns a note for each user of `alternate` who would get the other user's keys. */
 function notesOnKeys(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNote[] {
   const { settings } = plan.family
   if (!settings.alternate) return []
@@ -249,10 +249,15 @@ function notesOnKeys(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNot
       !plannedCredentials.some(({ user }) => credentialFor([user], published))
     )
   })
-  const names = new Set(
-    switching.flatMap(({ plannedCredentials }) => plannedCredentials.map(({ user }) => user.name)),
-  )
-  return [...names].map((name) => ({ type: 'switches-user', user: name }))
+  if (switching.length > 0)
+    return plannedUserNames(switching).map((user) => ({ type: 'switches-user', user }))
+  if (!rulesOf(plan.kind).alwaysSharesKeys) return []
+  return plannedUserNames(changedRegions).map((user) => ({ type: 'shares-keys', user }))
+}
+
+function plannedUserNames(regions: readonly RegionPlan[]): string[] {
+  const credentials = regions.flatMap(({ plannedCredentials }) => plannedCredentials)
+  return [...new Set(credentials.map(({ user }) => user.name))]
 }
 
 function notesOnSigners(regions: readonly RegionPlan[]): PlanNote[] {

@@ -60,7 +60,9 @@ describe('with alternating users, and no before-change', () => {
       const { plan } = await world.change('repair', { currentPasswords })
       return plan && describeNotes(plan.notes).join()
     }
-    expect(await notesOf(new World({ alternate: true, secrets: 'empty', keys }), USER)).toBe('')
+    expect(
+      await notesOf(new World({ alternate: true, secrets: 'empty', keys }), USER),
+    ).not.toContain('switch')
     expect(await notesOf(new World({ alternate: true, keys }), INACTIVE)).toContain('switch')
   })
 })

@@ -1,4 +1,4 @@
-// Every switch between alternating users shares the keys, or says that it couldn't.
+// With alternating users, every switch, repair and rollback shares the keys, or says that it couldn't.
 
 import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../../src/check/check-family.js'
@@ -59,6 +59,73 @@ test("a key that can't be shared doesn't hold up a rollback, but is named", asyn
   expect(world.applications.running.get(EU)?.[0]?.user.name).toBe(USER)
 })
 
+test.each([
+  'repair',
+  'rollback',
+] as const)('a %s that switches no user shares the keys too, and its plan says so', async (name) => {
+  const world = await rotatedWorld(ALTERNATING)
+  await world.change('rollback')
+  world.hsms.makeKey(EU, 'late', { owner: INACTIVE })
+  world.hooks.length = 0
+  const { outcome, plan } = await world.change(name)
+  expect(outcome).toBe('done')
+  expect(plan?.notes).toContainEqual({ type: 'shares-keys', user: USER })
+  expect(hiddenKeys(world)).toEqual([])
+  expect(world.hooks).toEqual([])
+})
+
+test("while a key's owner is locked, no rollback or repair is done, and their step cures that", async () => {
+  const world = await rotatedWorld(ALTERNATING)
+  world.hsms.makeKey(US, 'newer', { owner: INACTIVE })
+  world.hsms.lock(INACTIVE, US)
+  for (const name of ['rollback', 'rollback', 'repair'] as const) {
+    const { outcome, next } = await world.change(name)
+    expect(outcome).toBe('partial')
+    expect(commandsIn(next)).toEqual(['lockstep rotate start payments'])
+  }
+  expect(world.calls.matching({ name: 'login', user: INACTIVE, region: US }).length).toBe(1)
+  expect((await world.change('rotate')).outcome).toBe('done')
+  expect(hiddenKeys(world)).toEqual([])
+})
+
+test("a repair isn't done while the HSM refuses to share a key", async () => {
+  const world = await rotatedWorld(ALTERNATING)
+  world.hsms.makeKey(EU, 'late')
+  world.calls.at({ name: 'shareKey' }, 'deny', 'always')
+  expect(await world.change('repair')).toMatchObject({ outcome: 'partial', working: [US] })
+})
+
+test("a repair isn't done if the former user was locked before lockstep could store its password", async () => {
+  const world = new World(ALTERNATING)
+  world.hsms.lock(USER)
+  await world.change('rotate')
+  expect((await world.change('repair')).outcome).toBe('partial')
+})
+
+test('a repair with --retry shares the keys of a former user who has been unlocked by hand', async () => {
+  const world = await rotatedWorld(ALTERNATING)
+  world.hsms.makeKey(EU, 'late')
+  world.hsms.lock(USER, EU)
+  await world.change('repair')
+  world.hsms.setPassword(USER, FIRST_PASSWORD, EU)
+  expect((await world.change('repair', { retry: true })).outcome).toBe('done')
+  expect(hiddenKeys(world)).toEqual([])
+})
+
+test('a repair or rollback needs no password of a user that applications never had', async () => {
+  const world = new World(ALTERNATING)
+  expect((await world.change('repair')).outcome).toBe('done')
+  await world.change('rotate', { pauseBefore: EU })
+  expect((await world.change('rollback')).outcome).toBe('done')
+})
+
+test("a repair is done although a check isn't ready, if only the clusters' keys differ", async () => {
+  const world = await rotatedWorld(ALTERNATING)
+  world.hsms.makeKey(US, 'not-synced', { sharedWith: [INACTIVE] })
+  expect((await world.change('repair')).outcome).toBe('done')
+  expect((await world.run(checkFamily)).state).toBe('not-ready')
+})
+
 test('a rotation away from a locked user goes on, and its step brings the keys back', async () => {
   const world = new World(ALTERNATING)
   world.hsms.makeKey(EU, 'customers')
@@ -94,7 +161,7 @@ test("a repair keeps the inactive user's password that a person has set, also on
   const [old] = world.hsms.in(EU)
   world.hsms.add(B)
   world.hsms.remove(old?.hsmId ?? '')
-  expect((await world.change('repair')).outcome).toBe('done')
+  expect((await world.change('repair')).outcome).toBe('partial')
   expect(world.hsms.accept(USER, byHand)).toBe(true)
 })
 
