@@ -12,6 +12,7 @@ import { MAX_READ_LAG_MS } from '../world/world.js'
 import { AdminChecker } from './admin-checker.js'
 import { ColdStartChecker } from './cold-start-checker.js'
 import type { Claims, StartedCommand } from './commands.js'
+import { DoneChecker } from './done-checker.js'
 import { FailoverChecker } from './failover-checker.js'
 import { IntentChecker } from './intent-checker.js'
 import { KeyChecker } from './key-checker.js'
@@ -50,6 +51,7 @@ export class Checker {
   readonly userSwitches: UserSwitchChecker
   readonly coldStarts: ColdStartChecker
   readonly failovers: FailoverChecker
+  readonly done: DoneChecker
   readonly #refusals: RefusalChecker
   readonly #takeovers: TakeoverChecker
   readonly #schedule: ScheduleChecker
@@ -81,6 +83,7 @@ export class Checker {
     )
     this.admins = new AdminChecker(world, (promise, reason) => this.fail(promise, reason))
     this.userSwitches = new UserSwitchChecker(world, (reason) => this.fail(3, reason))
+    this.done = new DoneChecker(world, (reason) => this.fail(3, reason))
     this.coldStarts = new ColdStartChecker(world, (reason) => this.fail('of the command', reason))
     this.keys = new KeyChecker(
       world,
@@ -105,6 +108,7 @@ export class Checker {
    * person or another tool has changed that HSM or its Region's secret.
    */
   excuse(place?: string): void {
+    this.done.onFault()
     for (const hsm of this.world.hsms.in(place)) {
       this.#excusedAt.set(hsm, this.world.time.now())
       this.#pristine.delete(hsm)
@@ -115,6 +119,7 @@ export class Checker {
   onCall(call: Call, run: StartedCommand): void {
     const { name, region = '', outcome, user, secret } = call
     if (run.skip.includes(region)) this.fail(1, `run ${call.pid} calls ${region}, which it skips`)
+    this.done.onCall(call, run)
     if (outcome === undefined) return
     if (this.failovers.onCall(call, run)) this.keys.onOutageEnd(run)
     this.#takeovers.onCall(call)
@@ -171,6 +176,7 @@ export class Checker {
     this.keys.onRunEnd(run, result)
     this.userSwitches.onRunEnd(run, result)
     this.coldStarts.onRunEnd(run, result)
+    this.done.onRunEnd(run, result)
     for (const region of result.withKeys) this.#requireKeys(region, run)
     for (const region of result.repaired) this.#requireRepaired(region, run)
     for (const region of result.working) this.#requireWorking(region, run)

@@ -76,6 +76,8 @@ export interface Claims {
   readonly error: LockstepError | null
   /** The Regions in which it has completed a change. */
   readonly repaired: readonly string[]
+  /** The Regions that a failback has brought back. */
+  readonly returned?: readonly string[]
   /** The Regions that it says work. */
   readonly working: readonly string[]
   /** The Regions that a check calls ready. */
@@ -174,6 +176,7 @@ export async function runCommand(
         ...claims,
         summary: result.outcome,
         missingKeys: result.keys,
+        returned: result.returned,
         next: result.next && followedBy(forKeys, result.next),
         shown: result,
         repaired,

@@ -5,7 +5,7 @@ import { WRONG_ADMIN_PASSWORD } from './admin-checker.js'
 import type { Scenario } from './scenario.js'
 
 /** What people, applications and AWS do to a family, between commands or in the middle of one. */
-export const WORLD_FAULTS: readonly ((scenario: Scenario) => void)[] = [
+const WORLD_FAULTS: readonly ((scenario: Scenario) => void)[] = [
   changeHsmByHand,
   changeRegionByHand,
   overwriteSecret,
@@ -27,6 +27,23 @@ export const WORLD_FAULTS: readonly ((scenario: Scenario) => void)[] = [
   dropConnections,
   dropConnections,
 ]
+
+/** Causes one of the `WORLD_FAULTS`. */
+export function disturbWorld(scenario: Scenario): void {
+  scenario.random.pick(WORLD_FAULTS)(scenario)
+  scenario.checker.done.onFault()
+}
+
+/** Lets a Region come back from an outage with an HSM or a cluster that is DEGRADED. */
+export function degradeRegion({ world, random, log, checker }: Scenario, region: string): void {
+  const hsm = world.hsms.in(region).findLast(({ state }) => state === 'ACTIVE')
+  if (hsm === undefined) return
+  const isOfHsm = world.hsms.in(hsm.clusterId).length > 1 && random.chance(0.7)
+  log.add(`${isOfHsm ? hsm.hsmId : hsm.clusterId} is DEGRADED`)
+  if (isOfHsm) hsm.state = 'DEGRADED'
+  else world.hsms.clusterStates.set(hsm.clusterId, 'DEGRADED')
+  checker.done.onFault()
+}
 
 /** Brings back all Regions and HSMs. */
 export function restoreRoutes(scenario: Scenario): void {

@@ -5,7 +5,7 @@ import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
 import { MAX_CREATE_LAG_MS } from './cold-start-checker.js'
 import type { CommandLine, StartedCommand } from './commands.js'
-import { disturbAws, makeKeys, WORLD_FAULTS } from './faults.js'
+import { degradeRegion, disturbAws, disturbWorld, makeKeys } from './faults.js'
 import { findLeak } from './leaks.js'
 import { followNextSteps } from './next-steps.js'
 import { endFaults, recover } from './recovery.js'
@@ -137,6 +137,7 @@ async function playWithRecovery(
     await playRound(scenario)
   if (checker.violation === null) await endFaults(scenario)
   if (checker.violation === null) await RECOVERIES[recovery](scenario)
+  if (checker.violation === null) await checker.done.runChecks()
   const leak = findLeak(world)
   if (leak !== null) checker.fail(7, leak)
   return {
@@ -150,7 +151,7 @@ async function playWithRecovery(
 async function playRound(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
   await world.time.pass(random.pick(PAUSES_MS))
-  if (random.chance(0.4)) random.pick(WORLD_FAULTS)(scenario)
+  if (random.chance(0.4)) disturbWorld(scenario)
   if (random.chance(0.25)) await makeAndSyncKeys(scenario)
   if (scenario.findStartableCluster() && random.chance(0.15)) await startTwice(scenario)
   if (random.chance(world.settings.everyMs ? 0.4 : 0.15)) await playOutage(scenario)
@@ -249,6 +250,7 @@ async function playOutage(scenario: Scenario): Promise<void> {
     await failOverFrom(scenario, random.pick(regions.filter((region) => region !== lost)) ?? lost)
     makeKeys(scenario)
   }
+  if (random.chance(0.2)) degradeRegion(scenario, lost)
   await world.time.pass(random.pick(PAUSES_MS))
   if (random.chance(0.4)) await killFailback(scenario)
   if (random.chance(0.7))
@@ -409,7 +411,7 @@ function causeRandomTrouble(scenario: Scenario, call: Call): void {
   ])
   if (trouble === 'fault') injectFault(scenario, call, random.pick(FAULTS))
   else if (trouble === 'signal') signalSoon(scenario, call)
-  else if (trouble === 'world') random.pick(WORLD_FAULTS)(scenario)
+  else if (trouble === 'world') disturbWorld(scenario)
   else startSecondHost(scenario, call)
 }
 

@@ -2,7 +2,7 @@ import type { ClusterId, HsmId, RegionName } from '../../src/core/ids.js'
 import type { Secret } from '../../src/core/text/secret.js'
 import type { CloudHsmState, ReportedBackup } from '../../src/simulator/aws/cloudhsm.js'
 import type { Fleet, FleetCluster, FleetHsm } from '../../src/simulator/fleet/fleet.js'
-import type { SimulatedHsm } from '../../src/simulator/hsm/hsm.js'
+import { SimulatedHsm } from '../../src/simulator/hsm/hsm.js'
 import { createKey } from '../../src/simulator/hsm/key.js'
 import { hashPassword, hasPassword } from '../../src/simulator/hsm/user.js'
 import { HsmFactory } from '../../src/simulator/server/hsm-factory.js'
@@ -158,6 +158,18 @@ export class Hsms implements CloudHsmState {
     // AWS synchronizes the keys of a cluster, whichever users the new HSM has.
     added.hsm.keys = new Map(sibling.hsm.keys)
     return added
+  }
+
+  /** Replaces all HSMs with copies of those of another world, which must have the same layout. */
+  copyFrom(other: Hsms): void {
+    this.all = other.all.map((placed) => {
+      const { maskingKey, rules, users, hsmType, keys, conditions } = placed.hsm
+      const hsm = new SimulatedHsm(maskingKey, rules, users, hsmType)
+      hsm.keys = new Map(keys)
+      Object.assign(hsm.conditions, structuredClone(conditions))
+      return { ...placed, hsm }
+    })
+    for (const [clusterId, state] of other.clusterStates) this.clusterStates.set(clusterId, state)
   }
 
   /** Deletes a place's HSMs. */

@@ -15,9 +15,14 @@ const MAX_REAL_WAIT_MS = 20_000
  * same order.
  */
 export class VirtualTime implements Clock {
-  #now = BEGINNING
+  #now: number
   /** The pending timers, sorted so that the next to fire is last. */
   readonly #timers: { readonly at: number; readonly run: () => void }[] = []
+
+  /** @param start the time at which it begins, in milliseconds since 1970 */
+  constructor(start = BEGINNING) {
+    this.#now = start
+  }
 
   /** Returns the virtual time, in milliseconds since 1970. */
   now(): number {

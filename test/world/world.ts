@@ -88,7 +88,7 @@ export class World {
    * @param time the clock, which two worlds must share if one command works on both
    */
   constructor(
-    layout: Layout = {},
+    private readonly layout: Layout = {},
     readonly time = new VirtualTime(),
   ) {
     this.settings = settingsOf(layout)
@@ -217,6 +217,30 @@ export class World {
     else this.cloud.unreachable.delete(region)
     this.cloud.secrets.setLost(region, isLost)
     this.hsms.setReachable(region, !isLost)
+  }
+
+  /**
+   * Returns a separate world with the present time, HSMs and values of secrets. It has no runs, and
+   * its AWS has no faults. The layout's secrets must not be replicated.
+   */
+  copy(): World {
+    const copy = new World(this.layout, new VirtualTime(this.time.now()))
+    copy.settings = this.settings
+    copy.hsms.copyFrom(this.hsms)
+    const { regions, users, secret } = this.settings
+    const names = new Set([
+      STATE,
+      ADMIN_SECRET,
+      ...(this.layout.secondAdmin ? [ADMIN_STATE] : []),
+      ...(secret ? users.map(({ name }) => this.secretOf(name)) : []),
+    ])
+    for (const region of regions) {
+      for (const name of names) {
+        const text = this.cloud.read(region, name)
+        if (text !== null) copy.cloud.write(region, name, text)
+      }
+    }
+    return copy
   }
 
   /** The credentials that applications begin with, one for each secret. */
