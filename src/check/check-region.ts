@@ -6,7 +6,7 @@ import type { Credential } from '../core/model/password.js'
 import { Skip } from '../core/model/skip.js'
 import { formatMinute, pluralize } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
-import { compareKeys, type KeyListing } from '../family/keys/compare-keys.js'
+import { compareKeys } from '../family/keys/compare-keys.js'
 import { reportKeyGaps } from '../family/keys/key-findings.js'
 import { isPublicKey } from '../family/keys/keys.js'
 import { noKeysError } from '../family/logins/login.js'
@@ -28,8 +28,11 @@ export interface RegionCheckRequest extends RegionCheckOptions {
   readonly listed: readonly Cluster[] | LockstepError
   /** Why a failover couldn't write the state. No login is tried then. */
   readonly stateError?: LockstepError | undefined
-  /** An empty listing for each user that a failover has just created, since CMU can't list keys. */
-  readonly created?: readonly KeyListing[]
+  /**
+   * Whether a failover has just had to create the applications' user. That user may lack any of
+   * their keys, so the Region doesn't count as working.
+   */
+  readonly hasNewUser?: boolean
   /** The clusters that decide which utility is used. Defaults to the Region's own clusters. */
   readonly peers?: readonly Cluster[]
 }
@@ -80,7 +83,7 @@ export async function checkRegion(
     await checkLogins(health, client, isWritable ? state : null, published, request)
   })
   if (family.settings.alternate) reportKeyless(health)
-  else reportKeylessBackup(health, request)
+  else reportKeylessBackup(health)
   return health
 }
 
@@ -144,7 +147,7 @@ function reportKeyless(health: RegionHealth): void {
     health.findings,
     gaps.filter(({ kind }) => kind === 'keyless'),
   )
-  health.lacksKeys = health.keys.some(
+  health.lacksKeys ||= health.keys.some(
     ({ isInactive, keys }) => !isInactive && keys.every(isPublicKey),
   )
 }
@@ -152,11 +155,11 @@ function reportKeyless(health: RegionHealth): void {
 /**
  * Reports a user who has no keys on a cold cluster that runs during an outage. The cluster's backup
  * may be older than all of that user's keys, and no comparison with the lost Region can show that.
+ * Other clusters don't count, since a family may simply have no keys.
  */
-function reportKeylessBackup(health: RegionHealth, { created = [] }: RegionCheckRequest): void {
+function reportKeylessBackup(health: RegionHealth): void {
   if (health.skip.lost.length === 0) return
-  const listings = health.keys.length > 0 ? health.keys : created
-  for (const { user, cluster, keys } of listings) {
+  for (const { user, cluster, keys } of health.keys) {
     if (cluster.region !== health.name || cluster.role !== 'cold' || !keys.every(isPublicKey))
       continue
     const { code, text } = noKeysError(user.name, cluster)
@@ -169,7 +172,7 @@ function reportKeylessBackup(health: RegionHealth, { created = [] }: RegionCheck
 function emptyHealth(
   family: FamilyContext,
   name: RegionName,
-  { listed, skip = Skip.NOTHING }: RegionCheckRequest,
+  { listed, skip = Skip.NOTHING, hasNewUser = false }: RegionCheckRequest,
 ): RegionHealth {
   const clusters = listed instanceof LockstepError ? null : listed
   return {
@@ -180,7 +183,7 @@ function emptyHealth(
     hsmCount: clusters?.flatMap(({ hsms }) => hsms).length ?? null,
     region: null,
     probe: undefined,
-    lacksKeys: false,
+    lacksKeys: hasNewUser,
     listings: [],
     keys: [],
     skip,

@@ -220,7 +220,21 @@ async function requireWorksAlone(scenario: Scenario, region: string): Promise<vo
     .filter(({ clusterId }) => !world.hsms.hasKey(USER, clusterId))
   for (const { clusterId } of scenario.hasKeys ? keyless : [])
     world.hsms.makeKey(clusterId, 'spare', { sharedWith: names.slice(1) })
-  const claims = await runWithRemedies(scenario, { command, skip })
+  const countCreations = () => world.calls.matching({ name: 'createUser', region }).length
+  const creationsBefore = countCreations()
+  let claims = await runWithRemedies(scenario, { command, skip })
+  // A failover doesn't vouch for a user that it has had to create. The next one must find that the
+  // Region works, without any further repair.
+  if (
+    command === 'failover' &&
+    !claims?.working.includes(region) &&
+    countCreations() > creationsBefore
+  ) {
+    const writesBefore = world.calls.hsmWrites.length
+    claims = await runWithRemedies(scenario, { command, skip })
+    if (world.calls.hsmWrites.length > writesBefore)
+      checker.fail(1, `${region} needs the repairs of two failovers`)
+  }
   if (!claims?.working.includes(region) && !claims?.repaired.includes(region))
     checker.fail(1, `a ${command} doesn't make ${region} work alone`)
 }

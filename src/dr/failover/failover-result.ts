@@ -224,6 +224,8 @@ function stepFacts(
     brokenRegions.some(
       (health) => owesAfterChange(health) || health.region?.state.document.generations.length === 0,
     )
+  const newUser = findings.find(({ code }) => code === 'USER_CREATED')
+  const lacksKeys = findings.some(({ code }) => code === 'KEYS_MISSING')
   const addedRegions = findRegionToStart(run) ? suggested : []
   const isUnstarted = run.startPlans.length > run.startResults.length
   const start = [...new Set([...(request.start ?? []), ...addedRegions])]
@@ -236,6 +238,7 @@ function stepFacts(
       lacksPassword:
         error === null &&
         (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
+      newUserRemedy: lacksKeys ? null : newUser?.remedy,
       startable: needsCluster ? [] : [...addedRegions, ...(isUnstarted ? run.regionsToStart : [])],
       rerunFlags: {
         lost: [...new Set([...request.lost, ...skip.lost])],

@@ -5,7 +5,7 @@ import { checkedCondition, readableRegionsByName } from '../../check/region-heal
 import { getOrCreate } from '../../core/collections.js'
 import {
   catchExpected,
-  LockstepError,
+  type LockstepError,
   settleAll,
   throwIfInterrupted,
 } from '../../core/errors/errors.js'
@@ -15,14 +15,12 @@ import { activeHsms } from '../../core/model/cluster.js'
 import { inactiveHsms } from '../../core/model/cluster-health.js'
 import { Skip } from '../../core/model/skip.js'
 import type { FamilyContext } from '../../family/context/family.js'
-import type { KeyListing } from '../../family/keys/compare-keys.js'
 import { unfinishedKindIn } from '../../family/regions/status.js'
 import type { CommandResult, FailedResult } from '../../family/results/command-result.js'
 import { toCommandResult } from '../../family/results/command-result.js'
 import type { ClusterSettings } from '../../family/settings/settings.js'
 import { includedRegions } from '../../family/settings/skip.js'
 import { storedReason, type UnfinishedChangeKind } from '../../family/state/document.js'
-import { lacksUser } from '../../hsm/users/listed-users.js'
 import type { BatchPlan } from '../../rotation/batch-plan.js'
 import { replanAndApply } from '../../rotation/batch-plan.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../../rotation/model/change.js'
@@ -164,7 +162,6 @@ export class FamilyFailover {
         (health) => (works(health) || needsRepair(health)) && !this.#isHalfStarted(health),
       ),
       this.skip,
-      listingsOfCreatedUsers(batch.byFamily.get(this.family)),
     )
   }
 
@@ -198,15 +195,13 @@ export class FamilyFailover {
     const readyRegions = startingRegions.filter(({ name }) =>
       runningClusters.some(({ region }) => region === name),
     )
-    const created: KeyListing[] = []
     if (readyRegions.length > 0) {
       const kind = failoverKind(readyRegions.map(({ name }) => name))
       const skip = Skip.combine([this.#skipAllExcept(readyRegions), skipLateHsms])
       const plan = planChange(family, kind, { ...request, skip })
       this.#addRepair(await catchExpected(plan.then((change) => applyAfterStart(change, working))))
-      created.push(...listingsOfCreatedUsers(await catchExpected(plan)))
     }
-    await this.#checkAgain(startingRegions, Skip.combine([this.skip, skipLateHsms]), created)
+    await this.#checkAgain(startingRegions, Skip.combine([this.skip, skipLateHsms]))
   }
 
   /** Lists the Regions' backups, and sums up each Region. */
@@ -229,16 +224,13 @@ export class FamilyFailover {
   }
 
   /** Checks the outdated Regions again, and keeps the time at which each was first seen to work. */
-  async #checkAgain(
-    outdated: readonly TimedRegionHealth[],
-    skip: Skip,
-    created: readonly KeyListing[],
-  ): Promise<void> {
+  async #checkAgain(outdated: readonly TimedRegionHealth[], skip: Skip): Promise<void> {
     const { family, request } = this
     const { signal } = family.io
     const latest = this.checked.map(async (before) => {
       if (signal.aborted || !outdated.includes(before)) return before
-      const after = await checkRemainingRegion(family, before.name, { skip, created })
+      const hasNewUser = this.#hasCreatedUserIn(before.name)
+      const after = await checkRemainingRegion(family, before.name, { skip, hasNewUser })
       if (signal.aborted) return before
       if (request.start?.length && works(after) && !works(before))
         request.onRegion?.(summarizeRegion(after), family.settings.name)
@@ -254,6 +246,16 @@ export class FamilyFailover {
   #skipAllExcept(toRepair: readonly TimedRegionHealth[]): Skip {
     const others = this.checked.filter((health) => !toRepair.includes(health))
     return this.skip.withRegions(others.map(({ name }) => name))
+  }
+
+  /**
+   * Tells whether this failover has had to create the applications' user on one of a Region's
+   * clusters. A later command finds the user there, and doesn't know that it's new.
+   */
+  #hasCreatedUserIn(name: RegionName): boolean {
+    return this.repairs.some(({ findings }) =>
+      findings.some(({ code, region }) => code === 'USER_CREATED' && region === name),
+    )
   }
 
   #isStarting({ name }: TimedRegionHealth): boolean {
@@ -274,26 +276,6 @@ export class FamilyFailover {
   #listBackups(health: TimedRegionHealth): Promise<RestorePoint[]> {
     return getOrCreate(this.#backups, health.name, () => checkBackups(health))
   }
-}
-
-/**
- * Returns an empty listing for each crypto user that a plan creates on a whole cluster. CMU can't
- * list keys, so this is its only sign that a started cluster has none. A later command finds the
- * user there, and notices nothing.
- */
-function listingsOfCreatedUsers(plan: PlannedChange | LockstepError | undefined): KeyListing[] {
-  if (plan === undefined || plan instanceof LockstepError) return []
-  return plan.regions.flatMap(({ clusters, listings, plannedCredentials }) =>
-    clusters.flatMap((cluster) => {
-      const clusterListings = listings.filter((listing) => listing.cluster === cluster)
-      return plannedCredentials
-        .filter(
-          ({ user }) =>
-            user.type === 'CU' && clusterListings.every(({ users }) => lacksUser(users, user)),
-        )
-        .map(({ user }) => ({ user, cluster, isInactive: false, keys: [] }))
-    }),
-  )
 }
 
 function works(health: TimedRegionHealth): boolean {

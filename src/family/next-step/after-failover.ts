@@ -42,7 +42,7 @@ function adviseCompletingFailover(inputs: AdviceInputs, failover: FailoverFacts)
     adviceForDrift(inputs) ??
     adviceForUnknownPassword(inputs, failover) ??
     adviceForRefusedInactiveUser(inputs) ??
-    adviceForUserWithoutKeys(inputs) ??
+    adviceForUserWithoutKeys(inputs, failover) ??
     remedyThen(blockerRemedy, failOverAgain)
   )
 }
@@ -56,12 +56,17 @@ function adviceForUnknownPassword(inputs: AdviceInputs, failover: FailoverFacts)
  * Advises how to get keys for a user who can log in but sees none. The other alternating user
  * probably owns them, and lockstep can share them if it has that user's password.
  */
-function adviceForUserWithoutKeys(inputs: AdviceInputs): Advice | null {
+function adviceForUserWithoutKeys(
+  inputs: AdviceInputs,
+  { newUserRemedy }: FailoverFacts,
+): Advice | null {
   const { family, regions, skip, status, isAnyBroken } = inputs
   const keyless = regionsWhere(status, (condition) => condition === 'without-keys')
   if (keyless.length === 0 || isAnyBroken) return null
-  // With only one user, the keys can come from nowhere but the lost Region.
-  if (!family.settings.alternate) return adviceForColdCluster(inputs) ?? adviseFailback(inputs)
+  // With only one user, the keys can come from nowhere but the lost Region. The same goes for a new
+  // user, who already has those that the other one could share.
+  if (!family.settings.alternate || newUserRemedy)
+    return remedyThen(newUserRemedy, adviceForColdCluster(inputs) ?? adviseFailback(inputs))
   const hasBothPasswords = regions
     .filter(({ name }) => keyless.includes(name))
     .every(({ clusters, state }) =>

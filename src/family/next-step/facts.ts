@@ -53,6 +53,8 @@ export interface FailoverFacts {
   readonly isDone: boolean
   /** Whether a Region can't be repaired, because its state has no password to set. */
   readonly lacksPassword: boolean
+  /** What to do about a user that it has had to create, unless a key is known to be missing. */
+  readonly newUserRemedy?: Step | null | undefined
   /** The cold Regions that `rerunFlags` would start, if the family has no other Region left. */
   readonly startable: readonly RegionName[]
   /** The flags that repeat this failover. */

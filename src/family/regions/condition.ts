@@ -33,7 +33,7 @@ export const CONDITIONS = {
   degraded: { works: false, needsRepair: true, isDown: false },
   /** Nothing is known to be wrong, but this command hasn't seen every login succeed. */
   untried: { works: null, needsRepair: false, isDown: false },
-  /** The logins succeeded, but the user sees no key. */
+  /** The logins succeeded, but the user sees no key, or may lack keys after this command. */
   'without-keys': { works: false, needsRepair: false, isDown: false },
   /** Every target accepted every published password at the last probe. */
   works: { works: true, needsRepair: false, isDown: false },
@@ -48,7 +48,10 @@ export interface RegionObservation {
   readonly probe?: 'accepted' | 'refused' | 'unreachable' | undefined
   /** The users that the targets have listed. */
   readonly listings?: readonly UserListing[]
-  /** Whether an alternating user, or any user on a cluster that was cold, has seen no key. */
+  /**
+   * Whether an alternating user, or any user on a cluster that was cold, has seen no key. It's also
+   * true if the command has had to create the user, or couldn't share keys with it.
+   */
   readonly lacksKeys?: boolean
   /** The HSMs that don't count. */
   readonly skip?: Skip

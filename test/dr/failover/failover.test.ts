@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../../src/check/check-family.js'
 import { describePlannedWait } from '../../../src/cli/views/plan-notes.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import type { FailoverResult } from '../../../src/dr/failover/failover-result.js'
@@ -161,6 +162,40 @@ describe('dr failover', () => {
     expect((await failOverFromSource(world)).outcome).toBe('done')
     expect(world.acceptsPublished(EU)).toBe(true)
     expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(false)
+  })
+
+  test.each([
+    ['CMU', { utility: 'cmu' }, USER],
+    ['CloudHSM CLI', { utility: 'cloudhsm-cli' }, USER],
+    ['alternating users', { alternate: true }, INACTIVE],
+  ] as const)("with %s, a running Region doesn't work if the failover has had to create its user", async (_, layout, user) => {
+    const world = await rotatedWorld({ ...layout, keys: [{ label: 'signing', owner: USER }] })
+    world.hsms.deleteUser(user, EU)
+    const { outcome, regions, next } = await failOverFromSource(world)
+    expect(outcome).toBe('partial')
+    expect(regions).toMatchObject([
+      { region: EU, works: false, workedAt: null },
+      { region: AP, works: true },
+    ])
+    expect(world.acceptsPublished(EU)).toBe(true)
+    // Another failover would only forget that the user is new.
+    expect(commandsIn(next)).toEqual(['lockstep dr failback payments'])
+  })
+
+  test.each([
+    'cmu',
+    'cloudhsm-cli',
+  ] as const)('with %s, a Region works if only one of its HSMs had lost the user', async (utility) => {
+    const world = await rotatedWorld({ utility })
+    world.hsms.deleteUser(USER, world.hsms.add(B).hsmId)
+    expect((await failOverFromSource(world)).outcome).toBe('done')
+    expect(world.acceptsPublished(EU)).toBe(true)
+  })
+
+  test('a running standby works and needs no attention, although its family has no keys', async () => {
+    const world = await rotatedWorld({ utility: 'cloudhsm-cli', keys: [] })
+    expect((await failOverFromSource(world)).outcome).toBe('done')
+    expect((await world.run(checkFamily)).needsAttention).toBe(false)
   })
 
   test("an alternating user that sees no key on a started cluster doesn't work, however often you fail over", async () => {
