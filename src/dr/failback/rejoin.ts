@@ -44,7 +44,7 @@ import type {
 } from '../../rotation/model/change-kind.js'
 import { regionNames } from '../../rotation/plan/stages.js'
 import { UnsyncedKeysError } from './after-failback.js'
-import { checkReturningClusters } from './returning-clusters.js'
+import { checkAlternatingUsers, checkReturningClusters } from './returning-clusters.js'
 
 /** The options of `dr failback` that concern keys. */
 export interface FailbackKeyOptions extends Pick<KeySyncScope, 'yes' | 'except'> {
@@ -107,6 +107,9 @@ export class FailbackRejoin implements RejoinHandler {
     const { findings = [], error } = plan ? await this.#copyKeysOrThrow(plan, plan.to) : {}
     if (error) throw error
     const coldFindings = this.#findingsForColdRegions(remaining)
+    const userFindings: Finding[] = []
+    for (const snapshot of plan?.listings.length ? [] : returning)
+      userFindings.push(...(await checkAlternatingUsers(run, snapshot)))
     const clusterFindings = await settleAll(
       returning.map(({ region }) => checkReturningClusters(run.family, region)),
     )
@@ -126,7 +129,7 @@ export class FailbackRejoin implements RejoinHandler {
     const keyFindings = findings.map((finding) =>
       finding.needs ? { ...finding, remedy: null } : finding,
     )
-    return [...clusterFindings.flat(), ...keyFindings, ...coldFindings]
+    return [...clusterFindings.flat(), ...userFindings, ...keyFindings, ...coldFindings]
   }
 
   /**

@@ -1,14 +1,20 @@
 // What a failback reports about the clusters of a returning Region. If that Region has its password
 // already, nothing is written there, so the plan doesn't require that its HSMs are ACTIVE.
 
-import { catchExpected } from '../../core/errors/errors.js'
+import { catchExpected, LockstepError } from '../../core/errors/errors.js'
+import { formatCluster } from '../../core/model/cluster.js'
 import { inactiveHsmError, inactiveHsms } from '../../core/model/cluster-health.js'
 import { Skip } from '../../core/model/skip.js'
 import { followedBy } from '../../core/steps/step.js'
 import type { FamilyContext } from '../../family/context/family.js'
+import { isPublicKey } from '../../family/keys/keys.js'
+import { describeFailedLogins, noKeysError } from '../../family/logins/login.js'
 import { type Region, relistClusters } from '../../family/regions/region.js'
 import { requireChangeable } from '../../family/regions/targets.js'
 import { type Finding, Findings } from '../../family/results/findings.js'
+import { credentialFor, verifiedCredentials } from '../../family/secrets/credentials.js'
+import { HsmFailure } from '../../hsm/api/hsm-client.js'
+import type { RegionSnapshot, RejoinContext } from '../../rotation/model/change-kind.js'
 
 /**
  * Returns a finding for each cluster or HSM of a returning Region that isn't ACTIVE, even if it's
@@ -24,6 +30,37 @@ export async function checkReturningClusters(
   if (known.length > 0) return known
   await catchExpected(relistClusters(family, region))
   return findUnusable(family, region)
+}
+
+/**
+ * Returns a finding for each cluster of a returning Region on which the inactive alternating user
+ * is refused, or the active one sees no key. A comparison of keys would show both, so this is for a
+ * failback that makes none.
+ * @throws {LockstepError} if a cluster doesn't answer, or refuses the applications' password
+ */
+export async function checkAlternatingUsers(
+  { family, guard, sessions }: RejoinContext,
+  { region, clusters, credentials: [active] }: RegionSnapshot,
+): Promise<Finding[]> {
+  if (!family.settings.alternate || active === undefined) return []
+  const findings = new Findings(region.name)
+  await sessions.closeBroken(clusters, family.clock, 'user')
+  for (const cluster of clusters) {
+    const verified = verifiedCredentials(family.settings, region.state.document, cluster.clusterId)
+    const inactive = verified.find(({ user }) => !credentialFor([user], [active]))
+    const login = inactive && (await guard.tryPassword(cluster, inactive))
+    if (login && !login.isAccepted) {
+      const message = describeFailedLogins(formatCluster(cluster), inactive.user, login.failures)
+      findings.add('error', 'LOGIN_REFUSED', message, { needs: 'inactive-password' })
+    }
+    const keys = await catchExpected(guard.listKeys(cluster, active))
+    // `--no-keys` must remain the way past HSMs that answer, but give no usable listing.
+    if (keys instanceof HsmFailure && (keys.kind === 'busy' || keys.code === 'UTILITY_FAILED'))
+      continue
+    if (keys instanceof LockstepError) throw keys
+    if (keys.every(isPublicKey)) findings.addError(noKeysError(active.user.name, cluster), 'error')
+  }
+  return findings.all
 }
 
 async function findUnusable(family: FamilyContext, { name, clusters }: Region): Promise<Finding[]> {

@@ -4,7 +4,7 @@ import { failbackView } from '../../../src/cli/views/failover.js'
 import type { FailbackResult } from '../../../src/dr/failback/failback.js'
 import { commandsIn, textOf } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
-import { A, B, EU, type Layout, US } from '../../world/layout.js'
+import { A, B, EU, type Layout, US, USER } from '../../world/layout.js'
 import { failBackOne } from '../../world/recovery.js'
 import { rotatedWorld, type World } from '../../world/world.js'
 import { failBackToSource, failOverFromSource, TWO_BY_TWO } from '../outage-steps.js'
@@ -62,6 +62,22 @@ test('a failback names a returning cluster that has only one HSM, and is still d
   expect(result.outcome).toBe('done')
   expect(screenOf(result)).toContain(`${A} has one HSM`)
   expect(screenOf(result)).not.toContain(B)
+})
+
+test.each([
+  ['the inactive user is locked', ({ hsms }: World) => hsms.lock(USER, US), 'LOGIN_REFUSED'],
+  ['the active user sees no key', ({ hsms }: World) => hsms.shareKeys([], US), 'KEYS_MISSING'],
+])("a failback with --no-keys isn't done if %s in a returning Region", async (_, harm, code) => {
+  const world = await failedOverWorld({
+    alternate: true,
+    keys: [{ label: 'signing', owner: USER }],
+  })
+  harm(world)
+  const result = await world.run((family) =>
+    failBackOne(family, { keys: false, confirm: world.confirm }),
+  )
+  expect(result).toMatchObject({ outcome: 'partial', isOver: true })
+  expect(result.findings[0]).toMatchObject({ code, region: US })
 })
 
 /** Returns a world that has failed over from its source's Region, which answers again. */
