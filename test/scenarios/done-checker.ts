@@ -1,4 +1,4 @@
-import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
+import { checkFamily } from '../../src/check/check-family.js'
 import type { Call } from '../world/calls.js'
 import { MAX_READ_LAG_MS, type World } from '../world/world.js'
 import type { Claims, CommandLine, StartedCommand } from './commands.js'
@@ -58,20 +58,23 @@ export class DoneChecker {
   /** Runs `check` on each copy. Call it at the end of the scenario. */
   async runChecks(): Promise<void> {
     for (const { pid, regions, world } of this.#recoveries) {
-      const [problem] = problemsIn(await world.run(checkFamily), regions)
+      const [problem] = await findProblems(world, regions)
       if (problem) this.fail(`run ${pid} ends with 0, but a check then finds that ${problem}`)
     }
   }
 }
 
 /**
- * Describes each unusable cluster, refused user and keyless user in these Regions. Keys that differ
- * between clusters don't count, since a repair copies none, and neither does the admin.
+ * Runs `check`, and describes each unusable cluster, refused user and keyless user in these Regions.
+ * Keys that differ between clusters don't count, since a repair copies none. Neither does the admin.
  */
-function problemsIn(check: FamilyCheck, regions: readonly string[]): string[] {
-  const findings = check.findings
-    .filter(({ region }) => region !== null && regions.includes(region))
-    .filter(({ code }) => code === 'CLUSTER_UNUSABLE' || code === 'LOGIN_REFUSED')
+async function findProblems(world: World, regions: readonly string[]): Promise<string[]> {
+  const hiding = regions.filter((region) => hidesRefusal(world, region))
+  const check = await world.run(checkFamily)
+  const findings = check.findings.filter(({ code, region }) => {
+    if (region === null || !regions.includes(region)) return false
+    return code === 'CLUSTER_UNUSABLE' || (code === 'LOGIN_REFUSED' && !hiding.includes(region))
+  })
   const keyless = check.regions.filter(
     ({ region, condition }) => regions.includes(region) && condition === 'without-keys',
   )
@@ -79,4 +82,22 @@ function problemsIn(check: FamilyCheck, regions: readonly string[]): string[] {
     ...findings.map(({ message }) => message.headline),
     ...keyless.map(({ region }) => `the user in ${region} sees no key`),
   ]
+}
+
+/**
+ * Tells whether a verified password logs in on one of a Region's clusters although an HSM refuses it.
+ * Exception "hidden-refusal": the run's logins have succeeded, and only the check's listing of users
+ * shows that this HSM has locked or lacks the user.
+ */
+function hidesRefusal(world: World, region: string): boolean {
+  const { hsms } = world
+  if (hsms.fleet.switches.cliLoginRefusedByOne !== 'success') return false
+  return hsms.in(region).some(({ hsmId, clusterId }) =>
+    Object.values(world.state(region)?.clusters[clusterId]?.users ?? {})
+      .flatMap(({ generation }) => world.credentialsOf(region, generation))
+      .some(
+        ({ user: { name }, password }) =>
+          hsms.accept(name, password, hsmId) && !hsms.accept(name, password, clusterId),
+      ),
+  )
 }

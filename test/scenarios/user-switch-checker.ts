@@ -56,10 +56,11 @@ export class UserSwitchChecker {
       ({ by, region }) => by === run && withKeys.includes(region),
     )
     // Exception "inactive-keys": if a rotation had no password to adopt, a run that finishes it
-    // can't log in as the former user.
+    // can't log in as the former user. A repair or resume must say so.
+    const isRepair = run.command === 'repair' || run.command === 'resume'
     const sharable = finishedByRun.filter(({ region, run: first }) => {
       const last = this.world.state(region)?.decisions.at(-1)
-      return first === run || last?.kind !== 'rotate' || last.previous !== undefined
+      return isRepair || first === run || last?.kind !== 'rotate' || last.previous !== undefined
     })
     for (const { region, next, keys, run: first } of sharable) {
       for (const [hsm, references] of this.#referencesSeenBy(next, region)) {
