@@ -45,6 +45,12 @@ const FORMATS = ['html', 'json'] as const
 const CHECKPOINT_TYPES = ['plan-confirmed', 'write', 'published', 'hsm-created']
 
 /**
+ * How soon a copied key is in the file. Each write may undo that of another command, so a long series
+ * of keys is saved only this often.
+ */
+const KEY_SAVE_INTERVAL_MS = 1000
+
+/**
  * Records a failover or failback for auditors, and adds it to the file of `--out`. A command opens
  * a recorder before it does anything else, lets it `follow` the families, and calls `finish` with
  * their results.
@@ -57,6 +63,9 @@ export class Recorder {
   /** The write of the unfinished run that is under way or due. */
   #saving: Promise<void> = Promise.resolve()
   #isSaveDue = false
+  /** Set for a while after a key was saved. The keys that follow are saved when it fires. */
+  #keyTimer: NodeJS.Timeout | undefined
+  #hasUnsavedKeys = false
   #hasEnded = false
   #familyNames: readonly string[] = []
   #callers: Promise<FamilyOutcome<CallerIdentities>[]> = Promise.resolve([])
@@ -101,6 +110,7 @@ export class Recorder {
   addToTimeline(entry: Omit<TimelineEntry, 'at'>): void {
     this.#timeline.push({ at: isoTime(Date.now()), ...entry })
     if (CHECKPOINT_TYPES.includes(entry.type)) this.#saveUnfinished()
+    if (entry.type === 'key') this.#saveKeys()
   }
 
   /**
@@ -128,6 +138,7 @@ export class Recorder {
    */
   async finish(results: readonly CommandResult[]): Promise<IncidentRecord> {
     this.#hasEnded = true
+    clearTimeout(this.#keyTimer)
     await this.#saving
     const record = await this.#buildRecord(results)
     const { out, 'dry-run': isDryRun } = this.command.flags
@@ -199,6 +210,20 @@ export class Recorder {
         outcome !== 'unfinished' || host !== facts.host || startedAt !== facts.startedAt,
     )
     return recordRun(earlierRuns, facts, callers, results, this.io.globalFlags)
+  }
+
+  /** Saves the keys so far: at once, or else when `KEY_SAVE_INTERVAL_MS` has passed. */
+  #saveKeys(): void {
+    if (this.#keyTimer) {
+      this.#hasUnsavedKeys = true
+      return
+    }
+    this.#hasUnsavedKeys = false
+    this.#saveUnfinished()
+    this.#keyTimer = setTimeout(() => {
+      this.#keyTimer = undefined
+      if (this.#hasUnsavedKeys) this.#saveKeys()
+    }, KEY_SAVE_INTERVAL_MS).unref()
   }
 
   /**

@@ -127,13 +127,15 @@ test("the runbook's two commands take three families through an outage, and no a
   expect(record.auditLog).toHaveLength(6)
 })
 
-test('a command that is killed stays in the record, with its timeline so far', async () => {
+test('a command that is killed stays in the record, with its writes and copied keys so far', async () => {
   await using workspace = await Workspace.open('cloudhsm-cli', {
     'after-change':
-      'if [ -n "$KILL" ]; then until [[ $(< dr.json) == *published* ]]; do :; done; kill -9 $PPID; fi',
+      'if [ -n "$KILL" ]; then until [[ $(< dr.json) == *replicate*replicate* ]] || ((SECONDS > 30)); do :; done; kill -9 $PPID; fi',
   })
   await runOnFleet(workspace.host(), 'dr:failover --yes --lost us-east-1')
   await runOnFleet(workspace.host(), 'rotate:start --yes --skip us-east-1')
+  for (const region of [US, EU])
+    await workspace.fleet.fault('extra-key', '--region', region, '--user', 'CU:app_crypto')
   expect(
     (await workspace.run('dr failback --yes --out dr.json', { KILL: 'yes' })).exitCode,
   ).toBeNull()
@@ -141,6 +143,7 @@ test('a command that is killed stays in the record, with its timeline so far', a
   const { earlier, outcome } = recordSchema.parse(JSON.parse(await workspace.read('dr.json')))
   expect([...earlier.map((run) => run.outcome), outcome]).toEqual(['unfinished', 'done'])
   expect(earlier[0]?.timeline.filter(({ type }) => type === 'write')).toHaveLength(1)
+  expect(earlier[0]?.timeline.filter(({ type }) => type === 'key')).toHaveLength(2)
 })
 
 /** Runs a printed command with the real program on a terminal, and says yes to each question. */
