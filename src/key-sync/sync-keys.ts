@@ -153,14 +153,14 @@ export async function syncKeys(
 
   const plansWithWork = plans.filter(hasWork)
   if (plansWithWork.length > 0) requireExceptedExist(plans, request.except)
-  const summaries = plansWithWork.map((plan) => summarize(plan, 'planned'))
+  const summaries = plansWithWork.map((plan) => summarizeKeySync(plan, 'planned'))
   const isConfirmed =
     plansWithWork.length > 0 && (await request.confirm(summaries)) && !request.dryRun
   const unconfirmedOutcome = request.dryRun ? 'planned' : 'declined'
   const results = new Map(
     plans.map((plan) => [
       plan,
-      hasWork(plan) ? summarize(plan, unconfirmedOutcome) : conclude(plan, plan.gaps),
+      hasWork(plan) ? summarizeKeySync(plan, unconfirmedOutcome) : conclude(plan, plan.gaps),
     ]),
   )
   if (isConfirmed)
@@ -186,9 +186,9 @@ export async function confirmAndSync(
   confirm: (plan: KeySyncResult) => Promise<boolean>,
 ): Promise<KeySyncResult> {
   if (!hasWork(plan)) return conclude(plan, plan.gaps)
-  return (await confirm(summarize(plan, 'planned')))
+  return (await confirm(summarizeKeySync(plan, 'planned')))
     ? applyKeySync(plan)
-    : summarize(plan, 'declined')
+    : summarizeKeySync(plan, 'declined')
 }
 
 /** Resolves `--from` and `--to` for one family, and plans its sync. */
@@ -295,7 +295,7 @@ async function applyKeySync(confirmed: KeySyncPlan): Promise<KeySyncResult> {
     }),
   )
   if (!(result instanceof LockstepError)) return result
-  return { ...summarize(confirmed, 'failed'), error: result, next: result.remedy }
+  return { ...summarizeKeySync(confirmed, 'failed'), error: result, next: result.remedy }
 }
 
 /**
@@ -305,7 +305,7 @@ async function applyKeySync(confirmed: KeySyncPlan): Promise<KeySyncResult> {
 function conclude(plan: KeySyncPlan, gaps: readonly KeyGap[], copier?: KeyCopier): KeySyncResult {
   const errors = copier?.errors ?? []
   const error = errors.find(({ code }) => code === 'IN_USE') ?? errors[0] ?? null
-  const summary = summarize(plan, 'done', copier?.outcomes)
+  const summary = summarizeKeySync(plan, 'done', copier?.outcomes)
   const gapFindings = new Findings(null)
   const unfinishedIds = reportUnfinished(
     gapFindings,
@@ -402,7 +402,7 @@ function stepAfterSync(
 /**
  * Turns a plan, and the outcomes of its keys so far, into a result without an error or a next step.
  */
-function summarize(
+export function summarizeKeySync(
   {
     family,
     simulated,

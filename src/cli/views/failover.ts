@@ -5,7 +5,9 @@ import type { FailbackResult } from '../../dr/failback/failback.js'
 import type { FailoverResult } from '../../dr/failover/failover-result.js'
 import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
 import type { Condition } from '../../family/regions/condition.js'
+import type { FailedResult } from '../../family/results/command-result.js'
 import { readinessOf } from '../../family/results/findings.js'
+import { type Block, paragraphs, problem } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
 import { stepsToStart, warnOfStopped } from './change-result.js'
@@ -13,8 +15,8 @@ import { listWorkingRegions } from './check.js'
 import type { ResultView } from './command-result.js'
 import { verdictOnBatch } from './command-result.js'
 import { errorProblem } from './errors.js'
-import { problemsOf } from './findings.js'
-import { formatKeyCounts } from './keys.js'
+import { listProblems, problemsOf } from './findings.js'
+import { formatKeyCounts, renderKeyPlan } from './keys.js'
 
 /** Whether applications can use a Region, in words that follow its name. */
 const CONDITION_VERDICTS: Record<Condition, Verdict> = {
@@ -70,11 +72,30 @@ export function failbackView(verbose = false): ResultView<FailbackResult> {
     verdict: verdictOnFailback,
     columns: ['Send traffic to', 'Password', 'Keys copied'],
     cells: cellsOfFailback,
-    problems: ({ error, change, findings, next }) =>
-      error && change
+    problems({ outcome, error, change, findings, next }) {
+      // `renderKeyPreview` has shown a dry run's findings.
+      if (outcome === 'planned') return []
+      return error && change
         ? [...warnOfStopped(change.status), errorProblem(error, error.remedy)]
-        : problemsOf(findings, next, verbose),
+        : problemsOf(findings, next, verbose)
+    },
   }
+}
+
+/** Renders the keys that the failbacks of a dry run would copy, or why they couldn't be listed. */
+export function renderKeyPreview(results: readonly (FailbackResult | FailedResult)[]): Block[] {
+  const planned = results.filter((result): result is FailbackResult => result.outcome === 'planned')
+  const withKeys = planned.filter(({ keys }) => keys.length > 0)
+  return paragraphs(
+    withKeys.length > 0 && renderKeyPlan(withKeys),
+    listProblems(results, (result) => {
+      if (result.outcome !== 'planned') return []
+      if (result.findings.length > 0) return problemsOf(result.findings, null, true)
+      return result.keys.length > 0
+        ? []
+        : [problem('ok', 'The running clusters have no key to copy')]
+    }),
+  )
 }
 
 /** Says whether a family works in a Region. People rely on this line to move their traffic. */

@@ -21,7 +21,9 @@ const DELETED_KEY_WARNING =
   'If a key was deleted on purpose, it comes back, unless --except names it'
 
 /** Renders the plans of all families, with every key. */
-export function renderKeyPlan(plans: readonly KeySyncResult[]): Block[] {
+export function renderKeyPlan(
+  plans: readonly (Pick<KeySyncResult, 'family' | 'keys'> & { readonly simulated?: boolean })[],
+): Block[] {
   const lists = plans.flatMap(({ family, keys }) => {
     const groups = groupBy(
       keys,

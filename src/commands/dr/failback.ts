@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core'
 import { ChangeCommand } from '../../cli/change-command.js'
 import { allFlag, currentPasswordFlag, drFlags, exceptFlag, familyArg } from '../../cli/flags.js'
-import { failbackView } from '../../cli/views/failover.js'
+import { failbackView, renderKeyPreview } from '../../cli/views/failover.js'
 import { keyPlanHeadline, renderKeyPlan } from '../../cli/views/keys.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import { failBack } from '../../dr/failback/failback.js'
@@ -44,6 +44,11 @@ export default class DrFailback extends ChangeCommand {
     }
     const options = { all, yes, except, currentPasswords, keys: !flags['no-keys'], confirmKeys }
     const results = await failBack(families, { ...request, ...options })
+    const preview = renderKeyPreview(results)
+    if (preview.length > 0) {
+      await this.io.endProgress()
+      this.print(...preview, '')
+    }
     return this.finish(results, failbackView(flags.verbose))
   }
 }

@@ -4,6 +4,7 @@
 // - rejoin.ts copies the keys and ends the outage, and explains why a failback waits for keys.
 // - rotation/apply/returning-regions.ts has the two points at which the change calls rejoin.ts.
 // - returning-clusters.ts reports what is still wrong with the clusters that have returned.
+// - preview-keys.ts lists the missing keys for a dry run.
 // - after-failback.ts chooses the next step.
 
 import { noteColdClusterCost } from '../../check/check-region.js'
@@ -33,6 +34,7 @@ import type { ChangeRequest, ChangeResult } from '../../rotation/model/change.js
 import { type PlannedChange, planChange } from '../../rotation/run-change.js'
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import { failbackKind } from './kind.js'
+import { previewKeys } from './preview-keys.js'
 import { type FailbackKeyOptions, FailbackRejoin } from './rejoin.js'
 
 /** What `dr failback` was asked to do. */
@@ -63,8 +65,8 @@ interface FailbackPlan extends Pick<RecoveryResult, 'lost' | 'interrupted'> {
  * stop those too, and its plan warns of that. If the missing keys can't be copied, it pauses, and
  * the family stays failed over.
  *
- * A dry run can't list the missing keys, because that needs logins. So with `--yes`, keys that were
- * deleted during the outage come back before anyone has seen the list.
+ * A dry run lists the missing keys if it can. With `--yes`, nobody reads that list, so a key that was
+ * deleted on only some clusters comes back.
  */
 export async function failBack(
   families: Families,
@@ -79,9 +81,11 @@ export async function failBack(
   const outcomes = await families.changeEach(async (family) => {
     const change = await replanAndApply(batch, family, isConfirmed)
     const failbackPlan = plans.get(family)
-    return failbackPlan && change
-      ? concludeFailback(failbackPlan, change)
-      : notFailedOverResult(family)
+    if (!failbackPlan || !change) return notFailedOverResult(family)
+    const result = concludeFailback(failbackPlan, change)
+    if (result.outcome !== 'planned') return result
+    const { keys, findings } = await previewKeys(failbackPlan.plan, request)
+    return { ...result, keys, findings: [...result.findings, ...findings] }
   })
   return outcomes.map(toCommandResult)
 }

@@ -59,11 +59,12 @@ test('the file of an outage that has ended is refused, and both commands are led
   expect(await drill.read('dr-2.html')).toContain(RECOVERED)
 })
 
-test('a dry run is not recorded, and a simulated run is not added to a real record', async () => {
+test('a dry run lists the keys but is not recorded, and a simulated run is not added to a real record', async () => {
   await using drill = await startDrill()
   await drill.run(FAILOVER)
   const page = await drill.read()
-  await drill.run(`${FAILBACK} --dry-run`)
+  await drill.fault('extra-key', '--region', EU, '--user', 'CU:app_crypto')
+  expect((await drill.run(`${FAILBACK} --dry-run`)).stdout).toMatch(/Copy \d keys? of payments/)
   expect(await drill.read()).toBe(page)
 
   const real = page.replace('"simulated": true', '"simulated": false')
