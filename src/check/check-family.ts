@@ -30,6 +30,7 @@ import { nextStep } from '../family/next-step/next-step.js'
 import type { Condition } from '../family/regions/condition.js'
 import { CONDITIONS, isStopped } from '../family/regions/condition.js'
 import type { HistoryEntry } from '../family/regions/history-entries.js'
+import { findMissedRotations } from '../family/regions/missed-rotation.js'
 import {
   type FamilySnapshot,
   fetchAllRegions,
@@ -278,6 +279,7 @@ async function runChecks(
   ])
   throwIfInterrupted(io.signal)
   checkKeys(family, checked)
+  checkInactiveUser(family, checked)
   checkStatus(family, status, familyFindings)
   compareOtherUsers(family, checked, familyFindings)
   checkCoverage(family, checked, skip, familyFindings)
@@ -387,6 +389,16 @@ function checkKeys({ settings }: FamilyContext, checked: readonly RegionHealth[]
       findings,
       gaps.filter(({ to }) => to.region === name),
     )
+}
+
+/** Adds a finding to each Region in which a cluster has missed a rotation of the inactive user. */
+function checkInactiveUser({ settings }: FamilyContext, checked: readonly RegionHealth[]): void {
+  const regions = [...readableRegionsByName(checked).values()]
+  const reported = checked.flatMap(({ findings }) => findings.all)
+  for (const { region, code, message } of findMissedRotations(settings, regions, reported)) {
+    const health = checked.find(({ name }) => name === region)
+    health?.findings.add('error', code, message, { needs: 'inactive-password' })
+  }
 }
 
 /**

@@ -6,7 +6,10 @@ import { formatList } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { requireAdmins } from '../family/logins/admin-state.js'
 import { nextStep } from '../family/next-step/next-step.js'
-import { readFamily } from '../family/regions/read-family.js'
+import { findMissedRotations } from '../family/regions/missed-rotation.js'
+import { type FamilySnapshot, readFamily } from '../family/regions/read-family.js'
+import { readableRegions } from '../family/regions/region.js'
+import { requiredChangesOf } from '../family/results/findings.js'
 import { unpublishedSources } from '../family/secrets/admin-secret.js'
 import { ADMINS_KIND } from './kinds/admins.js'
 import type { ChangeRequest, ChangeResult } from './model/change.js'
@@ -22,7 +25,8 @@ export async function rotateAdmins(
   request: Omit<ChangeRequest, 'skip'>,
 ): Promise<ChangeResult> {
   const admins = requireAdmins(family)
-  await requireNoOutage(family)
+  const snapshot = await readFamily(family, Skip.NOTHING)
+  requireNoOutage(family, snapshot)
   const result = await runChange(admins, ADMINS_KIND, {
     ...request,
     skip: Skip.NOTHING,
@@ -38,15 +42,29 @@ export async function rotateAdmins(
       },
     })
   }
-  return result
+  return result.outcome === 'done' ? withMissedRotations(family, snapshot, result) : result
+}
+
+/**
+ * Makes a result `partial` if a cluster has missed a rotation of the inactive user. The change itself
+ * can't see that, since it reads only `admin-state`.
+ */
+function withMissedRotations(
+  family: FamilyContext,
+  { allRegions, skip }: FamilySnapshot,
+  result: ChangeResult,
+): ChangeResult {
+  const findings = findMissedRotations(family.settings, readableRegions(allRegions))
+  if (findings.length === 0) return result
+  const next = nextStep(family, allRegions, skip, { requiredChanges: requiredChangesOf(findings) })
+  return { ...result, outcome: 'partial', findings, next }
 }
 
 /**
  * Throws if the family is failed over. The admins change on every cluster or on none, so this can't
  * leave a lost Region out.
  */
-async function requireNoOutage(family: FamilyContext): Promise<void> {
-  const { allRegions, skip } = await readFamily(family, Skip.NOTHING)
+function requireNoOutage(family: FamilyContext, { allRegions, skip }: FamilySnapshot): void {
   if (skip.lost.length === 0) return
   const message = `can't change the admins while ${family.settings.name} is failed over`
   throw new LockstepError('UNFINISHED_CHANGE', message, nextStep(family, allRegions, skip))

@@ -10,6 +10,7 @@ import { deliveryStepIfNeeded } from '../family/next-step/delivery.js'
 import { adviceInputs } from '../family/next-step/facts.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { toStep } from '../family/next-step/to-step.js'
+import { findMissedRotations } from '../family/regions/missed-rotation.js'
 import {
   type FamilySnapshot,
   readFamily,
@@ -233,7 +234,10 @@ function toChangeResult(
   { releaseErrors, observations, ...runResult }: ConvergeResult,
 ): ChangeResult {
   const { family, request, allRegions } = plan
-  const { error, findings, stopped } = runResult
+  const { error, stopped } = runResult
+  const findings = [...runResult.findings]
+  if (error === null && !rulesOf(plan.kind).isEmergency)
+    findings.push(...findMissedRotations(family.settings, readableRegions(allRegions), findings))
   // If another run has taken over, this run's copy of the state is outdated, and its operator
   // shouldn't be told to resume. But a stage that has failed and is still stopped matters more.
   const errors = stopped.length > 0 ? [error] : [error, ...releaseErrors.values()]
@@ -269,6 +273,7 @@ function toChangeResult(
     outcome,
     changed: true,
     ...runResult,
+    findings,
     plan: plan.summary,
     working: regionsWhere(status, (condition) => condition === 'works'),
     status,

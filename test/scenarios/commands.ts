@@ -254,7 +254,8 @@ function claimsOf(
     summary: words.filter(Boolean).join(', '),
     error: change?.error ?? null,
     repaired,
-    withKeys: change?.findings.length === 0 ? repaired : [],
+    // A missed rotation of the inactive user says nothing about keys, so it excuses none.
+    withKeys: change?.findings.every(({ code }) => code === 'BEHIND') ? repaired : [],
     // If a check follows a change, the screen shows only what the check has found.
     working: check ? checked.filter(({ works }) => works).map(nameOf) : (change?.working ?? []),
     ready: checked.filter(({ state }) => state === 'ready').map(nameOf),

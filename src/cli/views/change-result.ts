@@ -9,6 +9,7 @@ import type { RegionStatus, Status } from '../../family/regions/status.js'
 import { regionsWhere } from '../../family/regions/status.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import { exitCodeFor } from '../../family/results/command-result.js'
+import { isAboutKeys } from '../../family/results/findings.js'
 import type { UnfinishedChangeKind } from '../../family/state/document.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { formatTargetCount } from '../../hsm/api/target.js'
@@ -156,8 +157,9 @@ function verdictOnChange(result: CommandResult | ChangeResult): Verdict {
   const where = verified.length > 0 ? ` on ${formatTargetCount(verified)}` : ''
   const text = `${verb} the password of ${summarizeUsers(plan.users)}${where}`
   // Without their keys, applications can't work, even though the login succeeded.
-  if (findings.length > 0)
+  if (findings.some(isAboutKeys))
     return { tone: 'failed', text: `${text}, but applications may lack keys` }
+  if (findings.length > 0) return { tone: 'warning', text: `${text}, with work left to do` }
   return outcome === 'done'
     ? { tone: 'ok', text }
     : { tone: 'warning', text: `${text}, but not everywhere` }

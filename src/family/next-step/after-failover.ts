@@ -6,7 +6,7 @@ import { verifiedCredentials } from '../secrets/credentials.js'
 import { type Advice, type FailoverAction, remedyThen } from './advice.js'
 import {
   adviceForDrift,
-  adviceForRefusedInactiveUser,
+  adviceForInactiveUser,
   adviseRotation,
   adviseTypingCurrent,
   canRotate,
@@ -41,7 +41,7 @@ function adviseCompletingFailover(inputs: AdviceInputs, failover: FailoverFacts)
   return (
     adviceForDrift(inputs) ??
     adviceForUnknownPassword(inputs, failover) ??
-    adviceForRefusedInactiveUser(inputs) ??
+    adviceForInactiveUser(inputs) ??
     adviceForUserWithoutKeys(inputs, failover) ??
     remedyThen(blockerRemedy, failOverAgain)
   )

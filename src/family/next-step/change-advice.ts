@@ -73,13 +73,13 @@ export function adviceForUnfinishedChange(inputs: AdviceInputs): ChangeAdvice | 
 }
 
 /**
- * Advises a rotation if only the inactive alternating user's password is refused. A person may have
- * changed that password after a leak, so it must not be set again.
+ * Advises a rotation if the inactive alternating user's password is refused, or outdated on a cluster.
+ * A person may have changed that password after a leak, so the stored one must not be set again.
  */
-export function adviceForRefusedInactiveUser(inputs: AdviceInputs): ChangeAdvice | null {
-  const isRefused = inputs.requiredChanges.some(({ needs }) => needs === 'inactive-password')
-  if (!isRefused || inputs.isAnyBroken || !canRotate(inputs)) return null
-  return adviseRotation(inputs, 'inactive-user-refused')
+export function adviceForInactiveUser(inputs: AdviceInputs): ChangeAdvice | null {
+  const isNeeded = inputs.requiredChanges.some(({ needs }) => needs === 'inactive-password')
+  if (!isNeeded || inputs.isAnyBroken || !canRotate(inputs)) return null
+  return adviseRotation(inputs, 'inactive-user-needs-password')
 }
 
 /** Advises a repair if a Region refuses its password, is behind, or has a new HSM. */

@@ -18,8 +18,8 @@ import {
 import { adviceAfterFailover } from './after-failover.js'
 import {
   adviceForDrift,
+  adviceForInactiveUser,
   adviceForPausedRehearsal,
-  adviceForRefusedInactiveUser,
   adviceForRegionToRepair,
   adviceForUnfinishedChange,
   adviseRepair,
@@ -85,7 +85,7 @@ function adviceForPasswords(inputs: AdviceInputs): ChangeAdvice | null {
     adviceForDrift(inputs) ??
     adviceForPausedRehearsal(inputs) ??
     adviceForUnfinishedChange(inputs) ??
-    adviceForRefusedInactiveUser(inputs) ??
+    adviceForInactiveUser(inputs) ??
     adviceForRegionToRepair(inputs)
   )
 }

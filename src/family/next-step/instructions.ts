@@ -28,7 +28,7 @@ const SENTENCES = {
   // Rotations
   'never-rotated': 'Rotate for the first time:',
   'needs-rotation': 'Rotate by hand:',
-  'inactive-user-refused': 'Rotate, which gives the inactive user a new password:',
+  'inactive-user-needs-password': 'Rotate, which gives the inactive user a new password:',
   'if-secret-overwritten': 'If a tool has overwritten the secret, rotate:',
   'if-password-unknown': "If you don't know the password, rotate:",
   'if-no-password-works': 'If no password works, rotate:',

@@ -51,6 +51,11 @@ const decisionSchema = z.strictObject({
   generation: id,
   /** The generation that a rollback of this decision returns to. */
   previous: id.optional(),
+  /**
+   * The Regions and HSMs that a rotation of an alternating user has left out. They keep that user's
+   * former password even after a rollback. See missed-rotation.ts.
+   */
+  skipped: z.array(z.string()).optional(),
   /** The caller's ARN, and after "as" the role that it has assumed. */
   by: untrustedText,
   reason: untrustedText.optional(),

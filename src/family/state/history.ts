@@ -208,7 +208,7 @@ export function withGeneration(history: History, generation: Generation): Histor
 export function withDecision(
   history: History,
   generation: Generation,
-  decision: Pick<Decision, 'kind' | 'by' | 'reason' | 'previous'>,
+  decision: Pick<Decision, 'kind' | 'by' | 'reason' | 'previous' | 'skipped'>,
   now: number,
 ): History {
   const last = history.decisions.at(-1)

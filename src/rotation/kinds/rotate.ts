@@ -199,7 +199,13 @@ function choosePasswords(
     givenCredentials.length > 0 ? 'given' : 'generated',
     clock.now(),
   )
-  history = withCallerDecision(context, history, next, { kind: 'rotate', previous: previous?.id })
+  const { skip } = context.request
+  const skipped = settings.alternate ? [...skip.regions, ...skip.hsms] : []
+  history = withCallerDecision(context, history, next, {
+    kind: 'rotate',
+    previous: previous?.id,
+    ...(skipped.length > 0 && { skipped }),
+  })
   return desiredEverywhere(context, history, adopted)
 }
 

@@ -93,7 +93,7 @@ export function withCallerDecision(
   { family, request, caller }: ChangeContext,
   history: History,
   generation: Generation,
-  decision: Pick<Decision, 'kind' | 'previous'>,
+  decision: Pick<Decision, 'kind' | 'previous' | 'skipped'>,
 ): History {
   // `--reason` describes the rotation, so don't attach it to the adoption that comes before that.
   const reason = decision.kind === 'adopt' ? undefined : storedReason(request.reason)

@@ -25,6 +25,7 @@ interface ChangeRules {
    * - goes on despite a failed `before-change`, AWS credentials that end soon, or a key that can't
    *   be shared.
    * - counts a stage that was undone as a success.
+   * - doesn't report a cluster that has missed a rotation of the inactive user.
    */
   readonly isEmergency: boolean
   /** Whether it needs `--take-over` to begin while an earlier change is unfinished. */
