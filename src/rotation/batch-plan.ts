@@ -50,6 +50,12 @@ export async function confirmBatch(
   return summaries.length > 0 && (await confirm(summaries)) && !dryRun
 }
 
+/** Tells whether a family has a plan, and that plan has no blocker. */
+export function hasUsablePlan({ byFamily }: BatchPlan, family: FamilyContext): boolean {
+  const plan = byFamily.get(family)
+  return plan !== undefined && !(plan instanceof LockstepError) && !plan.blocker
+}
+
 /**
  * Applies one family's plan, if the batch was confirmed. The family may have changed while it
  * waited for its turn. So it's planned again, and a person is asked again if that plan differs.
@@ -60,15 +66,12 @@ export async function replanAndApply(
   { byFamily, needsReplanning }: BatchPlan,
   family: FamilyContext,
   isConfirmed: boolean,
-  overrides: Pick<ChangeRequest, 'otherFamilyBlocker'> = {},
 ): Promise<ChangeResult | null> {
   const plan = byFamily.get(family)
   if (plan === undefined) return null
   if (plan instanceof LockstepError) throw plan
   if (!isConfirmed || plan.blocker) return resultOfUnappliedPlan(plan)
-  const latestPlan = needsReplanning
-    ? await planChange(family, plan.kind, { ...plan.request, ...overrides })
-    : plan
+  const latestPlan = needsReplanning ? await planChange(family, plan.kind, plan.request) : plan
   return confirmAndApply(latestPlan, { isConfirmed: isSamePlan(latestPlan.summary, plan.summary) })
 }
 

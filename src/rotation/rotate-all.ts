@@ -1,22 +1,34 @@
-import { catchExpected, hasCode, LockstepError } from '../core/errors/errors.js'
-import type { RegionName } from '../core/ids.js'
+// `rotate start --all` and `rotate resume --all`. They change one family after the other, so that
+// one mistake stops at most one family.
+
+import {
+  catchExpected,
+  LockstepError,
+  throwIfInterrupted,
+  withoutErrors,
+} from '../core/errors/errors.js'
 import type { Skip } from '../core/model/skip.js'
-import { formatList } from '../core/text/format.js'
+import type { Step } from '../core/steps/step.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
+import { nextStep } from '../family/next-step/next-step.js'
+import { asResumeOfAll } from '../family/next-step/several-families.js'
 import { readFamily } from '../family/regions/read-family.js'
-import type { RegionStatus, Status } from '../family/regions/status.js'
-import { computeStatus } from '../family/regions/status.js'
-import type { CommandResult } from '../family/results/command-result.js'
-import { toCommandResult, unchangedResult } from '../family/results/command-result.js'
+import { computeStatus, type RegionStatus } from '../family/regions/status.js'
+import {
+  type CommandResult,
+  FailedResult,
+  toCommandResult,
+  unchangedResult,
+} from '../family/results/command-result.js'
 import { asksForPassphrase } from '../family/settings/settings.js'
-import { LeaseLostError } from '../family/state/stored-state.js'
-import { confirmBatch, planBatch, replanAndApply } from './batch-plan.js'
+import { confirmBatch, hasUsablePlan, planBatch, replanAndApply } from './batch-plan.js'
+import { reasonToHold, reasonToHoldAfter } from './family-hold.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import type { ChangeRequest, ChangeResult } from './model/change.js'
-import { planChange, runChange } from './run-change.js'
-import { rotateIfDue } from './schedule.js'
+import { planChange, resultWithoutChange, runChange } from './run-change.js'
+import { findDueChange, runDueChange } from './schedule.js'
 
 /** One family's result. It's only a `CommandResult` if the family has failed, or needed no run. */
 type FamilyResult = CommandResult | ChangeResult
@@ -29,41 +41,56 @@ export interface RotateAllRequest extends ChangeRequest {
   onEnd?(result: FamilyResult): void
 }
 
-/** The part of a request that differs between the families. */
-interface FamilyRequest {
-  readonly skip: Skip
-  otherFamilyBlocker(): string | null
+/** Why a family holds the others back, and the step that ends that. */
+interface Hold {
+  readonly reason: string
+  readonly next: Step | null
 }
+
+/** The families that hold the others back. */
+type Holds = Map<FamilyContext, Hold>
+
+/**
+ * Finds out what a family needs when its turn comes, without changing it. It returns a function
+ * that makes the change, or the family's result if there is no change to make.
+ */
+type PrepareTurn = (
+  family: FamilyContext,
+  skip: Skip,
+) => Promise<FamilyResult | (() => Promise<FamilyResult>)>
 
 const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', 'lost']
 
 /**
- * Rotates several families. An error in one family doesn't stop the others, unless its applications
- * are down in a Region, or another run has taken the family over. Families often share their hooks,
- * and a takeover may be a failover. So no further rotation begins then, and those under way pause.
- * After a signal, no further family starts either.
+ * Rotates several families, one after the other. An error in one family doesn't stop the others,
+ * unless that family is stopped, locked or taken over, or its `after-change` has failed. Then only
+ * such families go on. A family that is held back, or isn't reached before a signal, is `blocked`.
+ * @throws {LockstepError} `INTERRUPTED` if a signal comes while a person waits for the plans
  */
 export async function rotateAll(
   families: Families,
   { due, ...request }: RotateAllRequest,
 ): Promise<FamilyResult[]> {
+  const holds = await readHolds(families, due)
   // While a family is stopped, no other will begin, so no plan may tell a person to stop
   // applications.
-  if (!due && ![...(await readBlockers(families)).values()].some(Boolean))
+  if (!due && holds.size === 0)
     return changeBatch(families, request, (family, skip) =>
       planChange(family, rotationKind(), { ...request, skip }),
     )
-  return changeAll(families, request, async (family, familyRequest) => {
+  return changeInTurn(families, holds, { ...request, due }, async (family, skip) => {
     const { name, everyMs } = family.settings
-    if (!due) return runChange(family, rotationKind(), { ...request, ...familyRequest })
-    if (everyMs) return rotateIfDue(family, { ...request, ...familyRequest })
-    return { ...unchangedResult(name, 'unscheduled'), reason: 'its settings have no "every"' }
+    if (!due) return () => runChange(family, rotationKind(), { ...request, skip })
+    if (!everyMs)
+      return { ...unchangedResult(name, 'unscheduled'), reason: 'its settings have no "every"' }
+    const change = await findDueChange(family)
+    return 'outcome' in change ? change : () => runDueChange(change, request)
   })
 }
 
 /**
  * Resumes each family that has a Region that isn't up to date, after one question about all of
- * them. One family can block the others, as in `rotateAll`.
+ * them. One family can hold the others back, as in `rotateAll`.
  *
  * This also repairs a family that is merely behind. A step that suggests `rotate resume --all`
  * doesn't say so, but the plan does.
@@ -73,7 +100,8 @@ export async function resumeAll(
   request: Omit<RotateAllRequest, 'due'>,
 ): Promise<FamilyResult[]> {
   return changeBatch(families, request, async (family, skip) => {
-    const { regions } = await readFamilyStatus(family, skip)
+    const snapshot = await readFamily(family, skip)
+    const { regions } = computeStatus(family, snapshot.allRegions, snapshot.skip)
     if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) return null
     return planChange(family, repairKind(), { ...request, skip })
   })
@@ -86,86 +114,104 @@ async function changeBatch(
   planFamily: Parameters<typeof planBatch>[1],
 ): Promise<FamilyResult[]> {
   const batch = await planBatch(families, planFamily)
+  for (const { io } of families.opened) throwIfInterrupted(io.signal)
   const isConfirmed = await confirmBatch(batch, request)
-  return changeAll(families, request, async (family, familyRequest) => {
-    const result = await replanAndApply(batch, family, isConfirmed, familyRequest)
-    const reason = 'there is nothing to do'
-    return result ?? { ...unchangedResult(family.settings.name, 'up-to-date'), reason }
-  })
-}
+  return changeInTurn(families, await readHolds(families), request, async (family) => {
+    async function applyPlan(): Promise<FamilyResult> {
+      const result = await replanAndApply(batch, family, isConfirmed)
+      const reason = 'there is nothing to do'
+      return result ?? { ...unchangedResult(family.settings.name, 'up-to-date'), reason }
+    }
 
-/** Runs each family's change, and keeps track of which families block the others. */
-async function changeAll(
-  families: Families,
-  { onEnd }: RotateAllRequest,
-  changeFamily: (family: FamilyContext, familyRequest: FamilyRequest) => Promise<FamilyResult>,
-): Promise<FamilyResult[]> {
-  const blockers = await readBlockers(families)
-  const results = await families.changeEach(async (family, skip) => {
-    const otherFamilyBlocker = () =>
-      [...blockers].find(([otherFamily, blocker]) => otherFamily !== family && blocker)?.[1] ?? null
-    const resultOrError = await catchExpected(changeFamily(family, { skip, otherFamilyBlocker }))
-    const result = toCommandResult({ family: family.settings.name, result: resultOrError })
-    blockers.set(family, await findBlockerForOthers(family, skip, result))
-    onEnd?.(result)
-    return result
+    // Without a confirmed plan, `replanAndApply` only reports, so there is nothing to hold back.
+    return isConfirmed && hasUsablePlan(batch, family) ? applyPlan : applyPlan()
   })
-  return results.map(toCommandResult)
 }
 
 /**
- * Reads every family, and returns for each why it blocks the others, or null. That way a family
- * that an earlier run has left stopped also holds back those that come before it in lockstep.yaml.
+ * Gives each family its turn, and keeps `holds` up to date. The families that hold the others back
+ * come first, so that the others can follow in the same run once those work again.
  */
-async function readBlockers(families: Families): Promise<Map<FamilyContext, string | null>> {
-  const blockers = new Map<FamilyContext, string | null>()
-  await families.readEach(async (family, skip) => {
-    blockers.set(family, await readStoppedBlocker(family, skip))
+async function changeInTurn(
+  families: Families,
+  holds: Holds,
+  { due, onEnd }: RotateAllRequest,
+  prepareTurn: PrepareTurn,
+): Promise<FamilyResult[]> {
+  async function takeTurn(family: FamilyContext, skip: Skip): Promise<FamilyResult> {
+    const change = await prepareTurn(family, skip)
+    if (typeof change !== 'function') return change
+    return (await resultIfHeldBack(family, skip, holds)) ?? change()
+  }
+
+  async function updateHold(family: FamilyContext, skip: Skip, result: FamilyResult) {
+    if (result.changed) {
+      const reason = reasonToHoldAfter(result)
+      if (reason === null) holds.delete(family)
+      else holds.set(family, { reason, next: result.next })
+    } else if (!('status' in result) || reasonToHold(result.status) !== null) {
+      // Another run may have left the family stopped since this one began.
+      const hold = await readHold(family, skip, due)
+      if (hold) holds.set(family, hold)
+    }
+  }
+
+  const outcomes = await families.changeInOrder([...holds.keys()], async (family, skip) => {
+    const resultOrError = await catchExpected(takeTurn(family, skip))
+    const result = toCommandResult({ family: family.settings.name, result: resultOrError })
+    await updateHold(family, skip, result)
+    onEnd?.(result)
+    // Even if this run had nothing to do in a family, a person must learn how to end its hold.
+    if (result.next || result instanceof FailedResult) return result
+    return { ...result, next: holds.get(family)?.next ?? null }
   })
-  return blockers
+  return outcomes.map(({ family, result }) =>
+    result instanceof LockstepError && result.code === 'INTERRUPTED'
+      ? { ...unchangedResult(family, 'blocked'), reason: 'a signal ended the run before its turn' }
+      : toCommandResult({ family, result }),
+  )
 }
 
-/** Returns why no other family may be stopped now that this one has ended, or null. */
-async function findBlockerForOthers(
+/** Returns the result of a family that has to wait for another, or null if it may go on. */
+async function resultIfHeldBack(
   family: FamilyContext,
-  skip: Skip,
-  result: FamilyResult,
-): Promise<string | null> {
-  const { name } = family.settings
-  if (result.error instanceof LeaseLostError) return `another run has taken over ${name}`
-  if (!('status' in result)) return readStoppedBlocker(family, skip)
-  if (result.outcome !== 'paused') return describeStopped(family, regionsLeftStopped(result.status))
-  const isLocked = hasCode(result.error, 'LOGIN_REFUSED') && result.undone.length === 0
-  if (isLocked) return `a login of ${name} was refused after its change`
-  return describeStopped(family, result.stopped)
-}
-
-function describeStopped(
-  { settings }: FamilyContext,
-  regions: readonly RegionName[],
-): string | null {
-  if (regions.length === 0) return null
-  return `the applications of ${settings.name} are stopped in ${formatList(regions)}`
-}
-
-/** Reads a family, and says where its applications were left stopped, if anywhere. */
-async function readStoppedBlocker(family: FamilyContext, skip: Skip): Promise<string | null> {
-  // Don't ask for a passphrase just for this.
-  if (asksForPassphrase(family.settings)) return null
-  const status = await catchExpected(readFamilyStatus(family, skip))
-  return status instanceof LockstepError
-    ? null
-    : describeStopped(family, regionsLeftStopped(status))
-}
-
-/** Returns the Regions that are stopped, except those in which another run is still at work. */
-function regionsLeftStopped({ regions }: Status): RegionName[] {
-  return regions
-    .filter(({ stopped, owesAfterChange, inUse }) => (stopped || owesAfterChange) && !inUse)
-    .map(({ region }) => region)
-}
-
-async function readFamilyStatus(family: FamilyContext, requestedSkip: Skip): Promise<Status> {
+  requestedSkip: Skip,
+  holds: Holds,
+): Promise<ChangeResult | null> {
+  const [hold] = holds.values()
+  if (hold === undefined || holds.has(family)) return null
   const { allRegions, skip } = await readFamily(family, requestedSkip)
-  return computeStatus(family, allRegions, skip)
+  const result = resultWithoutChange(family, allRegions, 'blocked', skip)
+  if (reasonToHold(result.status) !== null) return null
+
+  // A command that names this family wouldn't wait for the others. So its only safe step is a
+  // resume of all, and that helps only if it also ends every hold.
+  const canResumeAll = [...holds.values()].every(({ next }) => asResumeOfAll(next) !== null)
+  const next = canResumeAll ? asResumeOfAll(nextStep(family, allRegions, skip)) : null
+  return { ...result, reason: hold.reason, next }
+}
+
+/** Reads every family, and returns the holds that earlier runs have left, in the file's order. */
+async function readHolds(families: Families, isJob = false): Promise<Holds> {
+  const outcomes = await families.readEach(async (family, skip) => {
+    const hold = await readHold(family, skip, isJob)
+    return hold ? [[family, hold] as const] : []
+  })
+  return new Map(withoutErrors(outcomes.map(({ result }) => result)).flat())
+}
+
+/** Reads a family, and returns its hold. Null if it has none, or can't be read. */
+async function readHold(
+  family: FamilyContext,
+  requestedSkip: Skip,
+  isJob = false,
+): Promise<Hold | null> {
+  const { settings } = family
+  // A job leaves a family without `every` alone, so don't ask for its passphrase just for this.
+  if (isJob && !settings.everyMs && asksForPassphrase(settings)) return null
+  const snapshot = await catchExpected(readFamily(family, requestedSkip))
+  if (snapshot instanceof LockstepError) return null
+  const { allRegions, skip } = snapshot
+  const reason = reasonToHold(computeStatus(family, allRegions, skip))
+  return reason === null ? null : { reason, next: nextStep(family, allRegions, skip) }
 }

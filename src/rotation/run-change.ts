@@ -118,18 +118,8 @@ export async function confirmAndApply(
   plan: PlannedChange,
   { isConfirmed } = { isConfirmed: false },
 ): Promise<ChangeResult> {
-  const { family, kind, request, allRegions } = plan
+  const { family, kind, request } = plan
   try {
-    const reason = plan.blocker ? null : request.otherFamilyBlocker?.()
-    if (reason) {
-      const blocked = resultWithoutChange(family, allRegions, 'blocked', request.skip)
-      // Only a family whose own applications are stopped goes on. Any other must wait for the
-      // blocking family, so its result has no next step.
-      if (
-        !blocked.status.regions.some(({ stopped, owesAfterChange }) => stopped || owesAfterChange)
-      )
-        return { ...blocked, reason }
-    }
     const isApproved = isConfirmed || (await request.confirm([plan.summary]))
     // A dry run ends here, so it doesn't read the passwords that a person gives, test the
     // permission to write the applications' secrets, or run a hook.

@@ -7,7 +7,7 @@ import { formatList, formatMinute } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { readFamily } from '../family/regions/read-family.js'
-import { readableRegions } from '../family/regions/region.js'
+import { type RegionsByName, readableRegions } from '../family/regions/region.js'
 import type { Status } from '../family/regions/status.js'
 import { computeStatus } from '../family/regions/status.js'
 import type { Outcome } from '../family/results/command-result.js'
@@ -17,10 +17,23 @@ import { hasSameDecision, isUnfinished, mergeHistories } from '../family/state/h
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import type { ChangeRequest, ChangeResult } from './model/change.js'
+import type { ChangeKind } from './model/change-kind.js'
 import { confirmAndApply, planChange, resultWithoutChange } from './run-change.js'
 
 /** What a job may ask for. Only a person may take a running lease, or retry a refused password. */
-export type JobRequest = Pick<ChangeRequest, 'reason' | 'dryRun' | 'confirm' | 'otherFamilyBlocker'>
+export type JobRequest = Pick<ChangeRequest, 'reason' | 'dryRun' | 'confirm'>
+
+/** A change that a job has decided to make. */
+export interface DueChange {
+  readonly family: FamilyContext
+  readonly kind: ChangeKind
+  /** The Regions as they were read for that decision. */
+  readonly allRegions: RegionsByName
+  /** Which try this is, counted from 1. */
+  readonly scheduledAttempt: number
+  /** The step for a person, if the plan turns out to be too risky for a job. */
+  readonly next: Step | null
+}
 
 /**
  * How many jobs in a row may fail before a person must step in. A job may be killed before it has
@@ -44,8 +57,18 @@ const MAX_EARLY_MS = 60 * 60_000
  */
 export async function rotateIfDue(
   family: FamilyContext,
-  { reason, dryRun, confirm, otherFamilyBlocker = () => null }: JobRequest,
+  request: JobRequest,
 ): Promise<ChangeResult> {
+  const change = await findDueChange(family)
+  return 'outcome' in change ? change : runDueChange(change, request)
+}
+
+/**
+ * Reads a family, and returns the change that a job should make. If it should make none, it returns
+ * the job's result instead.
+ * @throws {LockstepError} `SETTINGS_INVALID` without `every`, `IN_USE`, or a Region's error
+ */
+export async function findDueChange(family: FamilyContext): Promise<DueChange | ChangeResult> {
   const { name, everyMs } = family.settings
   if (everyMs === undefined) {
     throw new LockstepError(
@@ -83,22 +106,28 @@ export async function rotateIfDue(
   if (attempts >= MAX_ATTEMPTS)
     return withoutChange('blocked', `${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
 
-  const request: ChangeRequest = {
-    scheduledAttempt: attempts + 1,
-    reason,
-    dryRun,
-    confirm,
-    otherFamilyBlocker,
-  }
   const kind = isResuming ? repairKind() : rotationKind()
+  return { family, kind, allRegions, scheduledAttempt: attempts + 1, next }
+}
+
+/**
+ * Plans a job's change and applies it, unless it would stop a Region while another may be down.
+ * @throws {LockstepError} as `runChange` does
+ */
+export async function runDueChange(
+  { family, kind, allRegions, scheduledAttempt, next }: DueChange,
+  { reason, dryRun, confirm }: JobRequest,
+): Promise<ChangeResult> {
+  const request: ChangeRequest = { scheduledAttempt, reason, dryRun, confirm }
   const plan = await planChange(family, kind, request, allRegions)
   if (plan.summary.risk === null) return confirmAndApply(plan)
   await plan.sessions.close()
   const { stops, down } = plan.summary.risk
-  return withoutChange(
-    'blocked',
-    `it would stop the applications in ${formatList(stops)} while ${formatList(down)} may be down`,
-  )
+  return {
+    ...resultWithoutChange(family, allRegions, 'blocked'),
+    reason: `it would stop the applications in ${formatList(stops)} while ${formatList(down)} may be down`,
+    next,
+  }
 }
 
 /**

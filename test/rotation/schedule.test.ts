@@ -205,10 +205,8 @@ describe('--due', () => {
 })
 
 describe('--all', () => {
-  test.each([
-    [4, { a: [0], b: [1], c: [2], d: [3], e: [4] }],
-    [1, { a: [0], b: [1], c: [0, 1] }],
-  ])('%d families run at once if they have the clusters %j', async (expected, clusters) => {
+  test('families take turns, even if they share no cluster', async () => {
+    const clusters = { a: [0], b: [1], c: [2] }
     const { world, run } = manyFamilies(clusters)
     await run({})
     let running = 0
@@ -218,7 +216,7 @@ describe('--all', () => {
       if (event.type === 'change-ended') running -= 1
       mostAtOnce = Math.max(mostAtOnce, running)
     }
-    expect(mostAtOnce).toBe(expected)
+    expect(mostAtOnce).toBe(1)
     expect(countPasswordsSet(world)).toBe(Object.keys(clusters).length)
   })
 
@@ -250,7 +248,7 @@ describe('--all', () => {
   test('after a signal, the running family pauses, and no other starts', async () => {
     const { world, run } = manyFamilies({ a: [0], b: [0] })
     world.calls.at({ name: 'setPassword' }, 'signal')
-    expect((await run()).map(({ outcome }) => outcome)).toEqual(['paused', 'failed'])
+    expect((await run()).map(({ outcome }) => outcome)).toEqual(['paused', 'blocked'])
     expect(world.hsms.accept('b', FIRST_PASSWORD)).toBe(true)
   })
 
@@ -269,31 +267,10 @@ describe('--all', () => {
     expect(outcomesOf(await run({ due: true }))).toEqual(['done', 'done'])
   })
 
-  test('a family that an earlier job has left stopped holds back those before it too', async () => {
-    const { world, run } = manyFamilies({ a: [0], b: [0] }, { hooks: true })
-    await run()
-    await world.time.pass(DAY)
-    world.calls.failAfterChange(US)
-    await run({ due: true }, ['b'])
-    expect(outcomesOf(await run({ due: true }))).toEqual(['blocked', 'done'])
-    expect(outcomesOf(await run({ due: true }))).toEqual(['done', 'not-due'])
-  })
-
   test('once applications have locked their user, no further rotation begins', async () => {
     const { world, run } = manyFamilies({ a: [0], b: [0] }, { hooks: true })
     world.calls.at({ name: 'after-change' }, () => world.hsms.lock('a', US))
     expect(outcomesOf(await run())).toEqual(['paused', 'blocked'])
-  })
-
-  test('a family that is under way pauses before its next stage once another is left stopped', async () => {
-    const settings = { stages: [[US]], bakeTimeMs: 10 * MINUTE }
-    const { world, run } = manyFamilies({ a: [0], b: [1, 4] }, { hooks: true, settings })
-    // The second call is the other family's.
-    for (const nth of [1, 3, 4]) world.calls.at({ name: 'after-change' }, 'deny', nth)
-    const [a, b] = await run()
-    expect(a?.error?.code).toBe('HOOK_FAILED')
-    expect(b?.error?.code).toBe('UNFINISHED_CHANGE')
-    expect(world.hsms.accept('b', FIRST_PASSWORD, EU)).toBe(true)
   })
 
   test("a family that is taken over holds the others back, but one that is merely in use doesn't", async () => {

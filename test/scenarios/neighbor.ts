@@ -36,8 +36,11 @@ export async function rotateWithNeighbor(
   if (isBroken) neighbor.calls.at({ name: 'after-change' }, 'partial', 'always')
   const wasStopped = stoppedRegions(world)
 
+  // A family that is stopped comes first, so the file's order doesn't tell whose turn is first.
+  let first: string | undefined
   let blocksOthers = false
   function onEnd(result: CommandResult): void {
+    first ??= result.family
     if (result.family === family.settings.name)
       blocksOthers = isStoppedOrTakenOver(world, pid, result)
   }
@@ -47,14 +50,14 @@ export async function rotateWithNeighbor(
   const families = await Families.open(names, open, request.skip)
   const results = await rotateAll(families, { due: true, confirm: request.confirm, onEnd })
 
-  if (request.neighbor === 'after' && blocksOthers && neighbor.hooks.length > 0)
+  if (first !== 'neighbor' && blocksOthers && neighbor.hooks.length > 0)
     checker.fail(9, `run ${pid} stops another family, although this one is stopped or taken over`)
   const stops = world.calls.matching({ pid, name: 'before-change' })
   const working = stops.find(({ region = '' }) => !wasStopped.includes(region))
   const isAlone = world.processes.every(
     (process) => process.pid === pid || process.state !== 'running',
   )
-  if (stoppedRegions(neighbor).length > 0 && working && isAlone)
+  if (first === 'neighbor' && stoppedRegions(neighbor).length > 0 && working && isAlone)
     checker.fail(9, `run ${pid} stops ${working.region}, although another family is stopped`)
 
   const result = results.find((candidate) => candidate.family === family.settings.name)
@@ -62,10 +65,7 @@ export async function rotateWithNeighbor(
   throw result?.error ?? new LockstepError('SETTINGS_INVALID', 'the family has no "every"')
 }
 
-/**
- * Creates the second family in a world of its own. Its cluster has the ID of the scenario's source,
- * so the two families take turns.
- */
+/** Creates the second family in a world of its own. */
 async function openNeighbor(world: World): Promise<[World, FamilyContext]> {
   const clusters = [{ region: US, hsms: 1, certificate: 'absent' as const }]
   const settings = { name: 'neighbor', everyMs: world.settings.everyMs }
@@ -97,12 +97,16 @@ function isStoppedOrTakenOver(world: World, pid: number, result: CommandResult):
   return hasReadAll && isAlone && leftStopped.length > 0
 }
 
-/** Returns the Regions that are marked as stopped, except the lost ones, which a job leaves out. */
+/**
+ * Returns the Regions that are marked as stopped, or wait for the family's `after-change`. It leaves
+ * out the lost ones, as a job does.
+ */
 function stoppedRegions(world: World): string[] {
-  const { regions } = world.settings
+  const { regions, hooks } = world.settings
   const outages = regions.flatMap((region) => world.state(region)?.outages ?? [])
   const lost = outages.flatMap(({ lost, ended }) => (ended === null ? lost : []))
-  return regions.filter(
-    (region) => world.state(region)?.changing?.owesAfterChange && !lost.includes(region),
-  )
+  return regions.filter((region) => {
+    const { stopped, owesAfterChange } = world.state(region)?.changing ?? {}
+    return (stopped || (owesAfterChange && hooks['after-change'])) && !lost.includes(region)
+  })
 }

@@ -66,6 +66,11 @@ export class Process<Result = unknown> implements Clock, Io {
     this.#interrupt.abort('SIGINT')
   }
 
+  /** Sends SIGTERM to lockstep alone, as a job's time limit does. */
+  terminate(): void {
+    this.#interrupt.abort('SIGTERM')
+  }
+
   /** Closes its terminal. */
   hangUp(): void {
     this.#interrupt.abort('SIGHUP')

@@ -115,6 +115,19 @@ export class Families {
     return this.#run(groupByClusters(this.selections), CHANGE_CONCURRENCY, work)
   }
 
+  /**
+   * Runs a change for one family after the other, beginning with those of `first`. The results are
+   * still in the order of `names`.
+   */
+  changeInOrder<Result>(
+    first: readonly FamilyContext[],
+    work: Work<Result>,
+  ): Promise<FamilyOutcome<Result>[]> {
+    const early = this.selections.filter(({ family }) => first.includes(family))
+    const late = this.selections.filter(({ family }) => !first.includes(family))
+    return this.#run([[...early, ...late]], 1, work)
+  }
+
   /** Runs the work for a command that has only one family. An error is thrown, not returned. */
   single<Result>(work: Work<Result>): Promise<Result> {
     return startWork(this.selections[0] as FamilySelection, work)

@@ -1,6 +1,6 @@
 // Chooses the one step with which a screen about several families ends. Each family's own step has
 // been put into words by then, since its notification and its JSON need it, and it may be the remedy
-// of an error. So this file only selects a step, and says which family it's for.
+// of an error. So this file only selects a step, and says which families it's for.
 
 import { isDeepStrictEqual } from 'node:util'
 import { LockstepCommand } from '../../core/steps/command.js'
@@ -14,13 +14,32 @@ export interface FamilyStep {
 }
 
 /**
- * Returns the step of the most urgent family that has one, or null if none has.
+ * Returns the step of the most urgent family that has one, or null if none has. If that is a
+ * resume, and other families are paused too, it's a resume of all.
  * @param families sorted as on the screen, with the most urgent last
  */
 export function mostUrgentStep(families: readonly FamilyStep[]): Step | null {
   const { family, next: step } = families.findLast(({ next }) => next !== null) ?? {}
   if (!family || !step) return null
+  const resumeOfAll = asResumeOfAll(step)
+  if (resumeOfAll && families.filter(({ next }) => asResumeOfAll(next)).length > 1)
+    return resumeOfAll
   return mustNameFamily(step, families) ? forFamily(family, step) : step
+}
+
+/**
+ * Turns a step that resumes one family into one that resumes all, and returns null for any other
+ * step. It drops the alternative, since a rollback is for one family. It doesn't widen
+ * `--take-over`, which would also end the healthy runs of other families.
+ */
+export function asResumeOfAll(step: Step | null): Step | null {
+  if (!(step?.command instanceof LockstepCommand)) return null
+  const { name, flags } = step.command
+  if (name !== 'rotate resume' || flags['take-over']) return null
+  return {
+    instruction: step.instruction,
+    command: new LockstepCommand(name, { ...flags, all: true }),
+  }
 }
 
 /** Tells whether a step would seem to be for all of these families, although it isn't. */

@@ -20,7 +20,10 @@ export const OUTCOMES = {
   done: { exitCode: EXIT.done, notifies: true },
   /** A dry run has found no blocker. */
   planned: { exitCode: EXIT.done, notifies: false },
-  /** The change hasn't begun, because a person must decide, or another family must come first. */
+  /**
+   * The change hasn't begun, because a person must decide, another family must come first, or a
+   * signal has ended a run of all families before this one's turn.
+   */
   blocked: { exitCode: EXIT.doneWithIssues, notifies: true },
   /** The change has run, but something was skipped or still doesn't work. */
   partial: { exitCode: EXIT.doneWithIssues, notifies: true },

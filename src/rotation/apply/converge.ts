@@ -13,7 +13,7 @@ import { isStopped } from '../../family/regions/condition.js'
 import { requireChangeable } from '../../family/regions/targets.js'
 import { mergeFindings } from '../../family/results/findings.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
-import type { ChangeRequest, ChangeResult } from '../model/change.js'
+import type { ChangeResult } from '../model/change.js'
 import type { GivenPasswords } from '../model/change-context.js'
 import { conditionInChange, losesService } from '../model/change-context.js'
 import { rulesOf } from '../model/change-rules.js'
@@ -156,7 +156,6 @@ async function prepare(
   await writer.logInAdmins(clustersOf(stages.flat().filter((goal) => !goal.needsOnlyRestart)))
   await renewAwsCredentials(plan, stages[0] ?? [])
   await leases.confirmForStage()
-  requireNoOtherFamilyBlocker(request, stages[0] ?? [])
   const progress = initialProgress(plan, runGoals.acceptedAtStart)
   return { ...plan, ...runGoals, leases, retries, guard, writer, createdUsers, stages, progress }
 }
@@ -223,16 +222,6 @@ function requireNoPause({ family, request }: Run, goals: readonly RegionGoal[]):
   throwIfInterrupted(family.io.signal)
   if (request.pauseBefore && regionNames(goals).includes(request.pauseBefore))
     throw new LockstepError('PAUSE_REQUESTED', `you asked to pause before ${request.pauseBefore}`)
-  requireNoOtherFamilyBlocker(request, goals)
-}
-
-/**
- * Throws if another family of an `--all` run blocks this one, unless this stage starts a stopped
- * Region.
- */
-function requireNoOtherFamilyBlocker(request: ChangeRequest, goals: readonly RegionGoal[]): void {
-  const blocker = request.otherFamilyBlocker?.()
-  if (blocker && !goals.some(awaitsRestart)) throw new LockstepError('UNFINISHED_CHANGE', blocker)
 }
 
 /**

@@ -48,11 +48,6 @@ export interface ChangeRequest {
    */
   readonly scheduledAttempt?: number | undefined
   /**
-   * Returns why another family of an `--all` run keeps this one from beginning a stage, as an
-   * error's message. It's null as long as the other families are fine.
-   */
-  otherFamilyBlocker?(): string | null
-  /**
    * Shows plans, and asks one question about those that have no blocker. In a dry run, the answer
    * is ignored.
    */

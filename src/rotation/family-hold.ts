@@ -1,0 +1,70 @@
+// Decides whether a family holds back the others of `rotate start --all` and `rotate resume --all`.
+// Families often share their hooks, so what has taken one family down would take the next down too.
+
+import { hasCode } from '../core/errors/errors.js'
+import type { RegionName } from '../core/ids.js'
+import { formatList } from '../core/text/format.js'
+import type { RegionStatus, Status } from '../family/regions/status.js'
+import type { CommandResult } from '../family/results/command-result.js'
+import { LeaseLostError } from '../family/state/stored-state.js'
+import type { ChangeResult } from './model/change.js'
+
+/**
+ * Returns why a family holds the others back, as far as its states show, or null if it doesn't. A
+ * Region in which another run is still at work doesn't count, since that run will start it again.
+ */
+export function reasonToHold(status: Status): string | null {
+  return describeTrouble(
+    status,
+    status.regions.filter(({ inUse }) => !inUse),
+  )
+}
+
+/** Returns why a family that this run has changed holds the others back, or null if it doesn't. */
+export function reasonToHoldAfter(result: CommandResult | ChangeResult): string | null {
+  const { family, error } = result
+  // A takeover may be a failover, and then no Region should be stopped.
+  if (error instanceof LeaseLostError) return `another run has taken over ${family}`
+  if (!('status' in result)) return null
+  if (hasCode(error, 'LOGIN_REFUSED') && result.undone.length === 0)
+    return `a login of ${family} was refused after its change`
+  // The status says nothing about a Region that has stopped answering, but the run knows.
+  if (result.stopped.length > 0) return describeStopped(family, result.stopped)
+  const { regions } = result.status
+  if (hasCode(error, 'HOOK_FAILED') && regions.some(({ state }) => state === 'unknown'))
+    return `a hook of ${family} has failed`
+  return describeTrouble(result.status, regions)
+}
+
+function describeTrouble(status: Status, regions: readonly RegionStatus[]): string | null {
+  function namesWhere(test: (region: RegionStatus) => boolean): RegionName[] {
+    return regions.filter(test).map(({ region }) => region)
+  }
+
+  const stopped = namesWhere((region) => region.stopped)
+  if (stopped.length > 0) return describeStopped(status.family, stopped)
+  const owing = namesWhere((region) => region.owesAfterChange)
+  if (owing.length > 0)
+    return `the after-change of ${status.family} hasn't succeeded in ${formatList(owing)}`
+  const locked = namesWhere((region) => isLockedOut(region, status))
+  if (locked.length > 0) return `a login of ${status.family} was refused in ${formatList(locked)}`
+  return null
+}
+
+function describeStopped(family: string, regions: readonly RegionName[]): string {
+  return `the applications of ${family} are stopped in ${formatList(regions)}`
+}
+
+/**
+ * Tells whether a Region's applications seem to have locked their user. A secret with a password
+ * that lockstep didn't set is only that family's own mistake, and so is a single HSM that refuses
+ * outside a change.
+ */
+function isLockedOut(
+  { condition, published, pausedBy }: RegionStatus,
+  { unfinished }: Status,
+): boolean {
+  if (pausedBy === 'LOGIN_REFUSED') return true
+  if (published === 'other') return false
+  return condition === 'refuses' || (condition === 'degraded' && unfinished !== null)
+}

@@ -1,0 +1,182 @@
+// One mistake stops at most one family.
+
+import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
+import { changeView } from '../../src/cli/views/change-result.js'
+import { renderResults, resultNotice } from '../../src/cli/views/command-result.js'
+import { renderStatus } from '../../src/cli/views/status.js'
+import { Secret } from '../../src/core/text/secret.js'
+import {
+  aggregateResults,
+  type CommandResult,
+  exitCodeFor,
+} from '../../src/family/results/command-result.js'
+import { reasonToHold, reasonToHoldAfter } from '../../src/rotation/family-hold.js'
+import { type RotateAllRequest, resumeAll } from '../../src/rotation/rotate-all.js'
+import { readStatus, readStatusReport } from '../../src/status/status-report.js'
+import { errorOf } from '../assertions/errors.js'
+import { commandsIn, expectScreen } from '../assertions/screens.js'
+import { EU, type Layout, US } from '../world/layout.js'
+import { manyFamilies } from '../world/many-families.js'
+import { rotatedWorld } from '../world/world.js'
+
+const MINUTE = 60_000
+const DAY = 24 * 60 * MINUTE
+const NAMES = ['a', 'b', 'c']
+const JOB = { due: true }
+const RESUME_ALL = 'lockstep rotate resume --all'
+const ONLY_AFTER_CHANGE = { settings: { hooks: { 'before-change': undefined, 'after-change': 'after-change' } } }
+
+describe('a broken after-change', () => {
+  test.each<[string, Layout]>([
+    ['both hooks', { hooks: true }],
+    ['no before-change', ONLY_AFTER_CHANGE],
+  ])('with %s reaches only one family, night after night', async (_, layout) => {
+    const { world, run, breakHook, changedUsers } = await dueFamilies(layout)
+    const mend = breakHook()
+    expect(outcomesOf(await run(JOB))).toEqual(['paused', 'blocked', 'blocked'])
+    await world.time.pass(DAY)
+    expect(outcomesOf(await run(JOB))).toEqual(['paused', 'blocked', 'blocked'])
+    expect(changedUsers()).toEqual(['a'])
+    mend()
+    expect(outcomesOf(await run(JOB))).toEqual(['done', 'done', 'done'])
+  })
+
+  test('with alternating users holds the others back, although nothing is stopped', async () => {
+    const world = await rotatedWorld({ hooks: true, alternate: true })
+    world.calls.failAfterChange(US)
+    expect(reasonToHoldAfter(await world.change('rotate'))).toContain(US)
+    expect(reasonToHold(await world.run(readStatus))).toContain(US)
+  })
+
+  test("reaches only one family of a person's rotation", async () => {
+    const { run, breakHook, changedUsers } = await dueFamilies()
+    breakHook()
+    expectScreen('rotate-all-held.txt', renderResults(await run(), changeView()))
+    expect(changedUsers()).toEqual(['a'])
+  })
+
+  test("holds back an earlier family of the file, but doesn't block one that isn't due", async () => {
+    const { run, breakHook } = await dueFamilies()
+    await run(JOB, ['b'])
+    const mend = breakHook()
+    await run(JOB, ['c'])
+    expect(outcomesOf(await run(JOB))).toEqual(['blocked', 'not-due', 'paused'])
+    mend()
+    expect(outcomesOf(await run(JOB))).toEqual(['done', 'not-due', 'done'])
+  })
+})
+
+describe('a refused login', () => {
+  test('of a user that a job has left locked holds the others back in later jobs too', async () => {
+    const { world, run, changedUsers } = await dueFamilies()
+    world.calls.at({ name: 'after-change' }, () => world.hsms.lock('c', US), 'always')
+    await run(JOB, ['c'])
+    for (let night = 0; night < 5; night += 1) await run(JOB)
+    expect(changedUsers()).toEqual(['c'])
+  })
+
+  test("in a family that isn't due holds the others back, and the step is for that family", async () => {
+    const { world, run, open } = await dueFamilies()
+    await run(JOB, ['c'])
+    world.hsms.setPassword('c', new Secret('changed-by-hand'))
+    await world.run(async (family) => (await open(family, ['c'])).single((c) => checkFamily(c)))
+    const results = await run(JOB)
+    expect(outcomesOf(results)).toEqual(['blocked', 'blocked', 'not-due'])
+    expect(stepsOf(results)).toContain('lockstep repair c')
+  })
+
+  test('with a password that another tool has put into the secret holds no family back', async () => {
+    const world = await rotatedWorld()
+    world.overwriteSecret(EU, new Secret('from-a-template'))
+    await world.run(checkFamily)
+    const status = await world.run(readStatus)
+    expect(status.regions[1]?.condition).toBe('refuses')
+    expect(reasonToHold(status)).toBeNull()
+  })
+})
+
+describe('with several families paused', () => {
+  test('a job and the status name a resume of all, which finishes them', async () => {
+    const { world, run, open, resume, breakHook } = await dueFamilies()
+    const mend = breakHook()
+    for (const name of ['a', 'c']) await run(JOB, [name])
+    const results = await run(JOB)
+    expect(outcomesOf(results)).toEqual(['paused', 'blocked', 'paused'])
+    expect(stepsOf(results)).toEqual([RESUME_ALL])
+    const report = await world.run(async (family) => readStatusReport(await open(family, NAMES)))
+    expect(commandsIn(renderStatus(report.families))).toEqual([RESUME_ALL])
+    mend()
+    expect(outcomesOf(await resume())).toEqual(['done', 'up-to-date', 'done'])
+  })
+
+  test("one that works waits for one that is stopped, and the step doesn't forget it", async () => {
+    const { world, run, resume, breakHook } = await dueFamilies()
+    world.calls.at({ name: 'setPassword', user: 'a' }, 'deny')
+    await run(JOB, ['a'])
+    const mend = breakHook()
+    await run(JOB, ['c'])
+    expect(outcomesOf(await resume({ dryRun: true }))).toEqual(['planned', 'up-to-date', 'planned'])
+    const results = await resume()
+    expect(outcomesOf(results)).toEqual(['blocked', 'up-to-date', 'paused'])
+    expect(stepsOf(results)).toEqual([RESUME_ALL])
+    mend()
+    expect(outcomesOf(await resume())).toEqual(['done', 'up-to-date', 'done'])
+  })
+})
+
+describe('SIGTERM', () => {
+  test("lets a slow after-change end, and a job that hasn't reached every family exits with 6", async () => {
+    const { world, run, changedUsers } = await dueFamilies()
+    world.calls.latencyMs = ({ name }) => (name === 'after-change' ? 30 * MINUTE : 10)
+    world.time.after(MINUTE, () => world.processes.at(-1)?.terminate())
+    const results = await run(JOB)
+    expect(results).toMatchObject([
+      { outcome: 'done', restarted: [US] },
+      { outcome: 'blocked', error: null },
+      { outcome: 'blocked', error: null },
+    ])
+    expect(world.calls.matching({ name: 'after-change' }).map(({ outcome }) => outcome)).toEqual([
+      'done',
+    ])
+    expect(changedUsers()).toEqual(['a'])
+    expect(exitCodeFor(aggregateResults(results))).toBe(6)
+    const notices = results.map((result) => resultNotice(result, changeView())?.outcome)
+    expect(notices).toEqual(['done', 'blocked', 'blocked'])
+    expectScreen('rotate-all-interrupted.txt', renderResults(results, changeView()))
+  })
+
+  test('cancels the whole command while a person waits for the plans', async () => {
+    const { world, run } = await dueFamilies()
+    world.calls.at({ name: 'listUsers' }, () => world.processes.at(-1)?.terminate())
+    expect((await errorOf(run())).code).toBe('INTERRUPTED')
+  })
+})
+
+/** Creates three families whose rotations are due, each on a cluster of its own. */
+async function dueFamilies(layout: Layout = { hooks: true }) {
+  const { world, run, open } = manyFamilies({ a: [0], b: [1], c: [2] }, layout)
+  await run()
+  await world.time.pass(DAY)
+  world.calls.all.length = 0
+  return {
+    world,
+    run,
+    open,
+    resume: (request: Partial<RotateAllRequest> = {}) =>
+      world.run(async (family) =>
+        resumeAll(await open(family, NAMES), { confirm: world.confirm, ...request }),
+      ),
+    breakHook: () => world.calls.at({ name: 'after-change' }, 'deny', 'always'),
+    changedUsers: () => [...new Set(world.calls.hsmWrites.map(({ user }) => user))],
+  }
+}
+
+function outcomesOf(results: readonly CommandResult[]): string[] {
+  return results.map(({ outcome }) => outcome)
+}
+
+/** Returns the commands with which the screen of these results ends. */
+function stepsOf(results: readonly CommandResult[]): string[] {
+  return commandsIn(renderResults(results, changeView()))
+}
