@@ -208,6 +208,16 @@ describe('a failover', () => {
     expect(await readLostRegions(world)).toBeNull()
   })
 
+  test('replaces the lost Regions, although a cold one would remain if it only added to them', async () => {
+    const world = await rotatedWorld({
+      clusters: [US, EU, AP].map((region) => ({ region, hsms: region === AP ? 0 : 1 })),
+    })
+    await failOverFrom(world, [US])
+    const { lost, regions } = await failOverFrom(world, [EU])
+    expect(lost).toEqual([EU])
+    expect(regions.filter(({ works }) => works).map(({ region }) => region)).toEqual([US])
+  })
+
   test('refuses to start a Region that it remembers as lost', async () => {
     const world = await rotatedWorld({ clusters: COLD_STANDBY })
     await failOverFrom(world, [EU])
@@ -495,6 +505,19 @@ describe('a failback', () => {
       `${FAILBACK} --take-over`,
     ])
     expect((await runFailback(world, { takeOver: true })).outcome).toBe('done')
+  })
+
+  test.each([
+    ['two', TWO_REGIONS],
+    ['three', {}],
+  ])('with %s Regions is the step again if the returning Region drops meanwhile', async (_, layout) => {
+    const world = await failedOverWorld(layout)
+    await world.change('rotate', { skip: skipping(US) })
+    world.calls.at({ name: 'setPassword', region: US }, () => world.setLost(US))
+    const { outcome, next } = await runFailback(world)
+    expect(outcome).toBe('paused')
+    expect(commandsIn(next)).toEqual([FAILBACK])
+    expect(next?.instruction).toContain(US)
   })
 
   test("leaves the Regions lost that it skips, and can't skip all lost ones", async () => {

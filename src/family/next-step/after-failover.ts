@@ -26,10 +26,10 @@ export function adviceAfterFailover(inputs: AdviceInputs, failover: FailoverFact
 function adviseCompletingFailover(inputs: AdviceInputs, failover: FailoverFacts): Advice {
   const { family, skip, unreachable, blockerRemedy } = inputs
   const { rerunFlags, startable } = failover
-  if (skip.regions.length + unreachable.length === family.settings.regions.length)
+  if (new Set([...skip.regions, ...unreachable]).size === family.settings.regions.length)
     return { action: { type: 'none' }, reason: 'no-region-left' }
 
-  const lost = [...rerunFlags.lost, ...unreachable]
+  const lost = [...new Set([...rerunFlags.lost, ...unreachable])]
   const action: FailoverAction = { type: 'dr failover', ...rerunFlags, lost }
   if (unreachable.length > 0)
     return { action, reason: { type: 'if-also-lost', names: unreachable } }

@@ -96,7 +96,9 @@ function adviceForPasswords(inputs: AdviceInputs): ChangeAdvice | null {
  * one, while a failover repairs the broken one at once.
  */
 function adviceForUnreachableRegion(inputs: AdviceInputs): Advice | null {
-  const { family, skip, unreachable, isAnyBroken, changeOutcome, status, returned } = inputs
+  const { family, skip, isAnyBroken, changeOutcome, status, returned } = inputs
+  // A returning Region that stops answering during its failback is still lost, so it needs no failover.
+  const unreachable = inputs.unreachable.filter((name) => !skip.lost.includes(name))
   const neededChange = status.outage ? null : adviceForPasswords(inputs)
   const isStuck = neededChange !== null && skip.regions.length > 0 && isAnyBroken
   if (unreachable.length === 0 && !isStuck) return null
@@ -104,8 +106,6 @@ function adviceForUnreachableRegion(inputs: AdviceInputs): Advice | null {
   // After a pause, a person must also learn how to go on if the Region was away only briefly.
   const ifNotLost =
     neededChange && (changeOutcome || isStuck) ? withoutAlternative(neededChange) : undefined
-  // If a returning Region stops answering during its failback, it's in both lists. It's then named
-  // twice, or the step wrongly says that no Region answers.
   const lost = [...skip.regions, ...unreachable]
   if (lost.length === family.settings.regions.length) {
     return withPrecondition(

@@ -36,7 +36,12 @@ export function adviceForOutage(inputs: AdviceInputs): Advice | null {
  * if AWS answers there.
  */
 export function adviseFailback(inputs: AdviceInputs): ChangeAdvice {
-  return { action: failbackAction(inputs), reason: reasonToFailBack(inputs) }
+  const lostAgain = inputs.unreachable.filter((name) => inputs.skip.lost.includes(name))
+  return {
+    action: failbackAction(inputs),
+    reason: reasonToFailBack(inputs),
+    preconditions: lostAgain.length > 0 ? [{ type: 'regions-usable', names: lostAgain }] : [],
+  }
 }
 
 /**
