@@ -199,6 +199,22 @@ describe('jobs and notifications', () => {
 })
 
 describe('disaster recovery', () => {
+  test('a failover without a name offers --all only while the families have lost the same', async () => {
+    const file = join(fleet.dir, 'two.yaml')
+    const cards = `  cards:
+    source: us-east-1/cluster-aaaaaaaaaaa
+    destinations: [eu-west-1/cluster-bbbbbbbbbbb]
+    users: [app_cards]
+    state: secretsmanager:hsm-admin/payments/state
+`
+    await writeFile(file, SETTINGS + cards)
+    expect((await run('dr:failover --lost us-east-1 --file', file)).stderr).toContain('--all')
+    await run('dr:failover payments --lost us-east-1 --file', file)
+    const { stderr } = await run('dr:failover --lost us-east-1 --file', file)
+    expect(stderr).toContain('several families')
+    expect(stderr).not.toContain('--all')
+  })
+
   const failover = 'dr:failover payments -y --lost us-east-1'
 
   test('a failover exits with 3 if its repair never began, and with 4 if that paused', async () => {

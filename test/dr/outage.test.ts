@@ -513,7 +513,9 @@ describe('a failback', () => {
   ])('with %s Regions is the step again if the returning Region drops meanwhile', async (_, layout) => {
     const world = await failedOverWorld(layout)
     await world.change('rotate', { skip: skipping(US) })
-    world.calls.at({ name: 'setPassword', region: US }, () => world.setLost(US))
+    world.calls.at({ name: 'setPassword', region: US }, () => {
+ world.calls.at({ name: 'login', region: US }, 'drop-before', 'always')
+})
     const { outcome, next } = await runFailback(world)
     expect(outcome).toBe('paused')
     expect(commandsIn(next)).toEqual([FAILBACK])

@@ -40,6 +40,7 @@ import {
 } from '../settings/settings.js'
 import { AdminLoginCache, AdminPasswords } from './admin-passwords.js'
 import { FamilyHooks } from './hooks.js'
+import type { LostRegionTracker } from './lost-regions.js'
 import { FamilyStates } from './states.js'
 
 /** A family's connections to the outside world, which tests replace. */
@@ -73,6 +74,8 @@ export interface OpenFamilyOptions extends Partial<GlobalFlags> {
   readonly transcript?: Transcript | undefined
   /** The admins' passwords and logins, which all families of one command share. */
   readonly adminLoginCache?: AdminLoginCache
+  /** Which Regions the command's families have lost. They all share it. */
+  readonly lostRegions?: LostRegionTracker
   readonly services?: Partial<FamilyServices> | undefined
 }
 
@@ -258,6 +261,9 @@ export class FamilyContext {
   ): LockstepCommand<Name> {
     const { reason, out } = (RECORDING_COMMANDS.includes(name) && this.options.incidentFlags) || {}
     const allFlags = { all: this.suggestsAll(name), ...flags, reason, out }
+    const { lostRegions } = this.options
+    if (name === 'dr failover' && allFlags.all && lostRegions)
+      return lostRegions.suggestFailover(this, allFlags) as LockstepCommand<Name>
     return new LockstepCommand(
       name,
       allFlags as FlagsOf<Name>,
@@ -267,7 +273,7 @@ export class FamilyContext {
 
   /**
    * Tells whether a suggested command has `--all` instead of the family's name. A caller of
-   * `command` can override that with `all: false`, and so can `mostUrgentStep`.
+   * `command` can override that with `all: false`, and so can `LostRegionTracker`.
    */
   suggestsAll(name: FamilyCommandName): boolean {
     const { incidentFlags, isWholeFile = false } = this.options

@@ -14,6 +14,7 @@ import type { Secret } from '../../core/text/secret.js'
 import { type ReadPasswordOptions, readSource } from '../settings/password-source.js'
 import type { FamilySettings } from '../settings/settings.js'
 import type { StateBackend } from '../state/backend.js'
+import type { RegionState } from '../state/document.js'
 import { FileBackend } from '../state/file-backend.js'
 import { FileKey, requireNewStateKey } from '../state/file-key.js'
 import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
@@ -37,6 +38,7 @@ interface StateDependencies {
  */
 export class FamilyStates {
   readonly #backends = new Map<RegionName, StateBackend>()
+  readonly #lastRead = new Map<RegionName, StoredState>()
   readonly #fileKeys = new Map<string, FileKey>()
   readonly #foreignErrors = new Map<RegionName, LockstepError>()
 
@@ -73,7 +75,9 @@ export class FamilyStates {
     const { family } = this
     const backend = this.backendOf(region)
     try {
-      return new StoredState(region, backend, family.clock, await backend.read())
+      const state = new StoredState(region, backend, family.clock, await backend.read())
+      this.#lastRead.set(region, state)
+      return state
     } catch (error) {
       throw error instanceof NewerFormatError
         ? error.appendRemedy(remedyForForgery(family, region))
@@ -139,6 +143,11 @@ export class FamilyStates {
   /** Returns the error of each Region whose state a read has found to be foreign. */
   foreignErrors(): LockstepError[] {
     return [...this.#foreignErrors.values()]
+  }
+
+  /** Returns the family's own states as this run has last seen them, without reading them again. */
+  lastSeen(): RegionState[] {
+    return [...this.#lastRead.values()].filter((state) => !this.hasOtherCertificate(state)).map(({ document }) => document)
   }
 
   /** Returns the back end of a Region's state. Repeated calls return the same object. */

@@ -24,7 +24,8 @@ export function mostUrgentStep(families: readonly FamilyStep[]): Step | null {
   const resumeOfAll = asResumeOfAll(step)
   if (resumeOfAll && families.filter(({ next }) => asResumeOfAll(next)).length > 1)
     return resumeOfAll
-  return mustNameFamily(step, families) ? forFamily(family, step) : step
+  if (!mustNameFamily(step, families)) return step
+  return { ...step, instruction: `For ${family}, ${uncapitalize(step.instruction)}` }
 }
 
 /**
@@ -44,25 +45,7 @@ export function asResumeOfAll(step: Step | null): Step | null {
 
 /** Tells whether a step would seem to be for all of these families, although it isn't. */
 function mustNameFamily(step: Step, families: readonly FamilyStep[]): boolean {
-  if (!(step.command instanceof LockstepCommand))
-    return families.some(({ next }) => !isDeepStrictEqual(next, step))
-  // One of lockstep's commands names its family, or has `--all`. But with `--all`, a failover's
-  // `--lost` would replace the longer list of a family that has lost more Regions.
-  const lostLists = new Set(families.flatMap(({ next }) => lostFlagOf(next) ?? []))
-  return Boolean(lostFlagOf(step)) && lostLists.size > 1
-}
-
-/** Names the family in a step's command if that is one of lockstep's, and else in its instruction. */
-function forFamily(family: string, step: Step): Step {
-  if (!(step.command instanceof LockstepCommand))
-    return { ...step, instruction: `For ${family}, ${uncapitalize(step.instruction)}` }
-  const { name, flags } = step.command
-  return { ...step, command: new LockstepCommand(name, { ...flags, all: false }, [family]) }
-}
-
-/** Returns the Regions of a step's `--lost` as one text, if it has that flag. */
-function lostFlagOf(step: Step | null): string | undefined {
-  return step?.command instanceof LockstepCommand
-    ? step.command.flags['lost']?.toString()
-    : undefined
+  // One of lockstep's commands names its family, or has `--all`.
+  if (step.command instanceof LockstepCommand) return false
+  return families.some(({ next }) => !isDeepStrictEqual(next, step))
 }

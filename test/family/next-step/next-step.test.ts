@@ -11,7 +11,6 @@ import { renderResults } from '../../../src/cli/views/command-result.js'
 import { renderPlan } from '../../../src/cli/views/plan.js'
 import { planHeadline } from '../../../src/cli/views/plan-wording.js'
 import { byUrgency } from '../../../src/cli/views/status.js'
-import { LockstepCommand } from '../../../src/core/steps/command.js'
 import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import { mostUrgentStep } from '../../../src/family/next-step/several-families.js'
@@ -130,20 +129,6 @@ test("the status of several families ends with a paused family's step, not with 
   await paused.change('rotate', { pauseBefore: EU })
   const families = [await paused.run(readStatus), await new World().run(readStatus)]
   expect(commandsIn(mostUrgentStep(byUrgency(families)))[0]).toBe('lockstep rotate resume payments')
-})
-
-test("a failover of all families isn't named if one of them has lost more Regions", () => {
-  const failOver = (family: string, lost: string[]) => {
-    const command = new LockstepCommand('dr failover', { all: true, lost })
-    return { family, next: { instruction: 'Fail over:', command } }
-  }
-  const screens = [[AP], [US, AP]].map((lost) =>
-    mostUrgentStep([failOver('payments', lost), failOver('cards', [AP])]),
-  )
-  expect(screens.flatMap(commandsIn)).toEqual([
-    `lockstep dr failover --all --lost ${AP}`,
-    `lockstep dr failover cards --lost ${AP}`,
-  ])
 })
 
 test("the status of several families ends with a Region that doesn't answer, not with a failback", async () => {

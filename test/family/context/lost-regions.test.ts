@@ -1,0 +1,78 @@
+import { expect, test } from '@jest/globals'
+import { checkFamilies } from '../../../src/check/check-family.js'
+import type { RegionName } from '../../../src/core/ids.js'
+import { commandsAsText } from '../../../src/core/steps/command.js'
+import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
+import { failOver } from '../../../src/dr/failover/failover.js'
+import type { Families } from '../../../src/family/context/families.js'
+import { readStatusReport } from '../../../src/status/status-report.js'
+import { skipping } from '../../harness/skip.js'
+import { AP, EU, US } from '../../world/layout.js'
+import { manyFamilies } from '../../world/many-families.js'
+
+const EVERYWHERE = [0, 1, 2]
+const decline = async () => false
+
+test('families that have lost the same Region get one failover, whatever a family elsewhere does', async () => {
+  const { world, failoversOf } = await rotatedFamilies({ a: EVERYWHERE, b: [0, 1], c: [1, 2] })
+  world.setLost(US)
+  expect(await failoversOf(readStatusReport)).toEqual([`--all --lost ${US}`])
+})
+
+test.each<[string, (families: Families) => Promise<unknown>]>([
+  ['the status', readStatusReport],
+  ['a check', checkFamilies],
+])('%s names each family if one has lost more Regions', async (_, command) => {
+  const { world, lose, failoversOf } = await rotatedFamilies({ a: EVERYWHERE, b: EVERYWHERE })
+  await lose('b', [US])
+  world.setLost(AP)
+  expect(await failoversOf(command)).toEqual([`a --lost ${AP}`, `b --lost ${US} --lost ${AP}`])
+})
+
+test.each([
+  ['has lost more Regions, and works', [US, AP]],
+  ['still uses the lost Region', []],
+])('a second failover names its family if another %s', async (_, lost) => {
+  const { world, lose, failoversOf } = await rotatedFamilies({ a: EVERYWHERE, b: EVERYWHERE })
+  await lose('a', [US])
+  if (lost.length > 0) await lose('b', lost)
+  world.hsms.lock('a')
+  // The first family has chosen its step before the second is read.
+  world.calls.latencyMs = ({ secret }) => (secret === 'b' ? 2000 : 10)
+  expect(await failoversOf(checkFamilies)).toEqual([`a --lost ${US}`])
+  expect(
+    await failoversOf((families) => failOver(families, { lost: [], all: true, confirm: decline })),
+  ).toEqual([`a --lost ${US}`])
+})
+
+test("a failover that is narrowed to one family names only that family's Regions", async () => {
+  const { world, failoversOf } = await rotatedFamilies({ a: [0, 1], b: [0, 2] })
+  world.hsms.lock('a', US)
+  const request = { lost: [EU, AP], all: true, confirm: decline }
+  expect(await failoversOf((families) => failOver(families, request))).toEqual([`a --lost ${EU}`])
+})
+
+/** Creates and rotates families. Their clusters 0, 1 and 2 are in `US`, `EU` and `AP`. */
+async function rotatedFamilies(clustersOf: Record<string, number[]>) {
+  const names = Object.keys(clustersOf)
+  const clusters = [US, EU, AP].map((region) => ({ region, hsms: 1 }))
+  const { world, run, open } = manyFamilies(clustersOf, { clusters })
+  for (const Name of names) world.cloud.send(AP, 'CreateSecret', { Name })
+  await run()
+
+  function lose(name: string, lost: RegionName[]) {
+    return world.run(async (family) =>
+      failOver(await open(family, [name], skipping(...lost)), { lost, confirm: world.confirm }),
+    )
+  }
+
+  /** Runs a command for all families, and returns the arguments of every failover in its JSON. */
+  async function failoversOf(command: (families: Families) => Promise<unknown>) {
+    const result = await world.run(async (family) =>
+      command(await open(family, names, undefined, { isWholeFile: true })),
+    )
+    const json = JSON.stringify(result, commandsAsText(NO_GLOBAL_FLAGS))
+    return [...new Set(json.match(/(?<=lockstep dr failover )[^"]*/g))]
+  }
+  return { world, lose, failoversOf }
+}
