@@ -8,6 +8,7 @@ import {
   withoutErrors,
 } from '../core/errors/errors.js'
 import type { Skip } from '../core/model/skip.js'
+import { LockstepCommand } from '../core/steps/command.js'
 import type { Step } from '../core/steps/step.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
@@ -167,9 +168,23 @@ async function changeInTurn(
   })
   return outcomes.map(({ family, result }) =>
     result instanceof LockstepError && result.code === 'INTERRUPTED'
-      ? { ...unchangedResult(family, 'blocked'), reason: 'a signal ended the run before its turn' }
+      ? unreachedResult(family, holds)
       : toCommandResult({ family, result }),
   )
+}
+
+/** Returns the result of a family whose turn never came, because a signal has ended the run. */
+function unreachedResult(name: string, holds: Holds): CommandResult {
+  const [, hold] = [...holds].find(([family]) => family.settings.name === name) ?? []
+  const seeStatus = {
+    instruction: 'See what is left to do:',
+    command: new LockstepCommand('status'),
+  }
+  return {
+    ...unchangedResult(name, 'blocked'),
+    reason: 'a signal ended the run before its turn',
+    next: hold?.next ?? seeStatus,
+  }
 }
 
 /** Returns the result of a family that has to wait for another, or null if it may go on. */

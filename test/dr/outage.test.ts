@@ -512,10 +512,7 @@ describe('a failback', () => {
     ['three', {}],
   ])('with %s Regions is the step again if the returning Region drops meanwhile', async (_, layout) => {
     const world = await failedOverWorld(layout)
-    await world.change('rotate', { skip: skipping(US) })
-    world.calls.at({ name: 'setPassword', region: US }, () => {
- world.calls.at({ name: 'login', region: US }, 'drop-before', 'always')
-})
+    world.calls.at({ name: 'listKeys', region: US }, () => world.setLost(US))
     const { outcome, next } = await runFailback(world)
     expect(outcome).toBe('paused')
     expect(commandsIn(next)).toEqual([FAILBACK])

@@ -1,7 +1,7 @@
 // One mistake stops at most one family.
 
 import { describe, expect, test } from '@jest/globals'
-import { checkFamily } from '../../src/check/check-family.js'
+import { checkFamilies, checkFamily } from '../../src/check/check-family.js'
 import { changeView } from '../../src/cli/views/change-result.js'
 import { renderResults, resultNotice } from '../../src/cli/views/command-result.js'
 import { renderStatus } from '../../src/cli/views/status.js'
@@ -25,7 +25,9 @@ const DAY = 24 * 60 * MINUTE
 const NAMES = ['a', 'b', 'c']
 const JOB = { due: true }
 const RESUME_ALL = 'lockstep rotate resume --all'
-const ONLY_AFTER_CHANGE = { settings: { hooks: { 'before-change': undefined, 'after-change': 'after-change' } } }
+const ONLY_AFTER_CHANGE = {
+  settings: { hooks: { 'before-change': undefined, 'after-change': 'after-change' } },
+}
 
 describe('a broken after-change', () => {
   test.each<[string, Layout]>([
@@ -76,14 +78,15 @@ describe('a refused login', () => {
     expect(changedUsers()).toEqual(['c'])
   })
 
-  test("in a family that isn't due holds the others back, and the step is for that family", async () => {
-    const { world, run, open } = await dueFamilies()
-    await run(JOB, ['c'])
-    world.hsms.setPassword('c', new Secret('changed-by-hand'))
-    await world.run(async (family) => (await open(family, ['c'])).single((c) => checkFamily(c)))
+  test('in a family without a schedule holds the others back, and the step is for that family', async () => {
+    const { world, run, open } = manyFamilies({ a: [0], manual: [1] })
+    await run()
+    await world.time.pass(DAY)
+    world.hsms.setPassword('manual', new Secret('changed-by-hand'))
+    await world.run(async (family) => checkFamilies(await open(family, ['manual'])))
     const results = await run(JOB)
-    expect(outcomesOf(results)).toEqual(['blocked', 'blocked', 'not-due'])
-    expect(stepsOf(results)).toContain('lockstep repair c')
+    expect(outcomesOf(results)).toEqual(['blocked', 'unscheduled'])
+    expect(stepsOf(results)).toContain('lockstep repair manual')
   })
 
   test('with a password that another tool has put into the secret holds no family back', async () => {

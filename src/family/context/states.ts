@@ -147,7 +147,9 @@ export class FamilyStates {
 
   /** Returns the family's own states as this run has last seen them, without reading them again. */
   lastSeen(): RegionState[] {
-    return [...this.#lastRead.values()].filter((state) => !this.hasOtherCertificate(state)).map(({ document }) => document)
+    return [...this.#lastRead.values()]
+      .filter((state) => !this.hasOtherCertificate(state))
+      .map(({ document }) => document)
   }
 
   /** Returns the back end of a Region's state. Repeated calls return the same object. */
