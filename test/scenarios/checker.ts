@@ -44,6 +44,8 @@ export class Checker {
   readonly #stopped = new Set<string>()
   /** The Regions in which `after-change` has begun, and hasn't succeeded since. */
   readonly #restarting = new Set<string>()
+  /** The runs that have created a published user with CMU, on a cluster of which no HSM had it. */
+  readonly #recreators = new Set<StartedCommand>()
   readonly admins: AdminChecker
   readonly restarts: RestartChecker
   readonly intent: IntentChecker
@@ -129,6 +131,7 @@ export class Checker {
     else if (isHook(call)) this.#onHook(call)
     else if (HSM_WRITES.includes(name)) this.#onHsmWrite(call, run)
     else if (name === 'PutSecretValue') this.#onSecretWrite(call, run)
+    if (name === 'createUser' && outcome === 'done') this.#onUserCreated(call, run)
     this.#stages.onCall(call, run)
     this.restarts.onCall(call, run)
     this.intent.onCall(call, run)
@@ -171,6 +174,7 @@ export class Checker {
       for (const region of result.repaired) this.admins.requireRotated(region, run)
       return
     }
+    this.#requireCreationReported(run, result)
     this.#schedule.onRunEnd(run, result)
     this.failovers.onRunEnd(run, result)
     this.keys.onRunEnd(run, result)
@@ -228,6 +232,19 @@ export class Checker {
     const written = hsmIds.flatMap((hsmId) => this.world.hsms.in(hsmId))
     for (const hsm of written) this.#requireStored(hsm, user)
     this.#checkInvariants(region)
+  }
+
+  #onUserCreated({ region = '', clusterId, user = '' }: Call, run: StartedCommand): void {
+    const isFirst =
+      this.world.hsms.in(clusterId).filter(({ hsm }) => hsm.findByName(user)).length === 1
+    const isPublished = this.world.published(region).some((login) => login.user.name === user)
+    if (!this.hasKeys && isFirst && isPublished) this.#recreators.add(run)
+  }
+
+  /** Checks that a run doesn't end with 0 after it has created a lost user with CMU (promise 3). */
+  #requireCreationReported(run: StartedCommand, result: Claims): void {
+    if (result.summary === 'done' && this.#recreators.has(run))
+      this.fail(3, `run ${run.process.pid} is done, although it has had to create a lost user`)
   }
 
   #onSecretWrite(call: Call, run: StartedCommand): void {

@@ -152,6 +152,7 @@ async function playRound(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
   await world.time.pass(random.pick(PAUSES_MS))
   if (random.chance(0.4)) disturbWorld(scenario)
+  await perhapsLoseUser(scenario)
   if (random.chance(0.25)) await makeAndSyncKeys(scenario)
   if (scenario.findStartableCluster() && random.chance(0.15)) await startTwice(scenario)
   if (random.chance(world.settings.everyMs ? 0.4 : 0.15)) await playOutage(scenario)
@@ -162,6 +163,26 @@ async function playRound(scenario: Scenario): Promise<void> {
   if (random.chance(0.25)) await failOverAtOnce(scenario)
   if (world.settings.everyMs) await runJobs(scenario)
   else if (random.chance(0.15)) await failOverToCold(scenario)
+}
+
+/**
+ * With CMU, sometimes deletes a user on a whole cluster, which may be the source, and usually repairs
+ * that with faults. Every state must have a password for the user, or lockstep may take its name
+ * for a typo.
+ */
+async function perhapsLoseUser(scenario: Scenario): Promise<void> {
+  const { world, layout, random, log, checker } = scenario
+  if (layout.utility !== 'cmu' || !random.chance(0.1)) return
+  const { name } = random.pick(world.settings.users)
+  const isStored = world.settings.regions.every((region) =>
+    world.state(region)?.generations.some(({ passwords }) => `CU:${name}` in passwords),
+  )
+  if (!isStored) return
+  const { clusterId } = random.pick(world.hsms.all)
+  log.add(`${name} is deleted on ${clusterId}`)
+  world.hsms.deleteUser(name, clusterId)
+  checker.excuse(clusterId)
+  if (random.chance(0.6)) await runWithFaults(scenario, { command: 'repair', skip: [] })
 }
 
 /** Runs a command with random faults, until it ends, is killed or is suspended. */

@@ -67,11 +67,13 @@ function describeMissingUser({ user, targets, action }: MissingUserNote): string
   switch (action) {
     case 'copy':
       return `lockstep will copy ${user} to ${where}.`
+    case 'copy-from-clone':
+      return `lockstep will copy ${user} from a clone to ${where}. If that fails, it creates a new user, which has no keys.`
     case 'create-admin':
       return `lockstep will create ${user} on ${where}.`
     case 'create-without-keys':
       return `lockstep will create ${user} on ${where}. A new user has no keys.`
     case 'create-risking-keys':
-      return `lockstep will create ${user} on ${where}. It may lose its keys there, unless you first copy it with syncUser in CMU.`
+      return `lockstep will create ${user} on ${where}. It may lose its keys there, unless you first run "repair", which copies it from a clone.`
   }
 }

@@ -141,6 +141,15 @@ export class LoginGuard {
     return result
   }
 
+  /** Tells whether a target has accepted a password when `tryPassword` tried it. */
+  hasAccepted(target: Target, credential: Credential): boolean {
+    return this.#results.some(
+      (entry) =>
+        includesCredential([entry.credential], credential) &&
+        entry.result.accepted.some(({ id }) => id === target.id),
+    )
+  }
+
   /**
    * Uses up the one retry that a failover or failback has for a stored password that was refused.
    * The login may have failed for a temporary reason, and in an outage no Region should be stopped

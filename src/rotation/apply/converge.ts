@@ -17,6 +17,7 @@ import type { ChangeResult } from '../model/change.js'
 import type { GivenPasswords } from '../model/change-context.js'
 import { conditionInChange, losesService } from '../model/change-context.js'
 import { rulesOf } from '../model/change-rules.js'
+import { chooseRestoreSources } from '../plan/lost-users.js'
 import { type Plan, regionsToWrite } from '../plan/plan.js'
 import { bakeTimeOf, regionNames, requirePausable, stagesOf } from '../plan/stages.js'
 import { AdminWriter } from './admin-writer.js'
@@ -152,7 +153,19 @@ async function prepare(
 
   const Writer = rulesOf(kind).subject === 'admins' ? AdminWriter : HsmWriter
   const createdUsers = new CreatedUsers(plan)
-  const writer = new Writer(family, stages.flat(), sessions, guard, leases, retries, createdUsers)
+  const restoreSources = chooseRestoreSources(plan, stages, ({ target }, credential) =>
+    guard.hasAccepted(target, credential),
+  )
+  const writer = new Writer(
+    family,
+    stages.flat(),
+    sessions,
+    guard,
+    leases,
+    retries,
+    createdUsers,
+    restoreSources,
+  )
   await writer.logInAdmins(clustersOf(stages.flat().filter((goal) => !goal.needsOnlyRestart)))
   await renewAwsCredentials(plan, stages[0] ?? [])
   await leases.confirmForStage()

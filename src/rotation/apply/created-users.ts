@@ -33,11 +33,16 @@ export class CreatedUsers {
     this.#attempts.set(mapKeyOf(attempt.cluster.clusterId, attempt.user), attempt)
   }
 
-  /** Notes that an HSM of a cluster has accepted a user's login. */
+  /** Notes that an HSM of a cluster has accepted a user's login, and warns if the user is new. */
   noteLogin(clusterId: ClusterId, user: HsmUserRef): void {
     const key = mapKeyOf(clusterId, user)
     const attempt = this.#attempts.get(key)
-    if (attempt) this.#created.set(key, attempt)
+    if (attempt === undefined || this.#created.has(key)) return
+    this.#created.set(key, attempt)
+    if (!this.#needsKeys(attempt)) return
+    // If this run pauses or is killed, the next one finds the user, and has nothing to report.
+    const message = `${user.name} is a new user on ${formatCluster(attempt.cluster)}, and may lack its keys.`
+    this.plan.family.io.report({ type: 'warning', message })
   }
 
   /** Tells whether the run has created a user on a cluster. */
@@ -58,6 +63,7 @@ export class CreatedUsers {
     // Applications don't get the inactive user of `alternate`.
     if (!credentialFor([user], goal.credentials)) return false
     if (rulesOf(this.plan.kind).isEmergency) return true
+    // With CloudHSM CLI, `check` names the missing keys, and `keys sync` copies them.
     if (capabilitiesOf(this.plan.sessions.client.utility).listsKeys) return false
     const isInUse = credentialFor([user], goal.published) !== undefined
     return isInUse || hadVerifiedUser(goal.stateBefore, cluster.clusterId, user)

@@ -1,6 +1,6 @@
 import { getOrCreate } from '../../core/collections.js'
 import { hasCode, LockstepError, Message, Quotation, settleAll } from '../../core/errors/errors.js'
-import type { HsmId, RegionName } from '../../core/ids.js'
+import type { ClusterId, HsmId, RegionName } from '../../core/ids.js'
 import { waitFor } from '../../core/io/wait.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import { findUser, formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
@@ -27,7 +27,7 @@ import type { SessionPool } from '../../hsm/api/session-pool.js'
 import { formatTarget, locationOf, type Target, type TargetId } from '../../hsm/api/target.js'
 import { canSyncUser } from '../../hsm/users/copy-rules.js'
 import { lacksUser, requireRotatable } from '../../hsm/users/listed-users.js'
-import { isMissingOnCluster } from '../plan/lost-users.js'
+import { isMissingOnCluster, type SyncSource } from '../plan/lost-users.js'
 import type { CreatedUsers } from './created-users.js'
 import type { RegionGoal } from './goal.js'
 import type { Leases } from './leases.js'
@@ -63,7 +63,10 @@ export class HsmWriter {
   /** Whether a verified HSM is copied to the others, if the utility can do that. */
   #mayCopy = true
 
-  /** @param goals the Regions' goals, in the order in which they will be set */
+  /**
+   * @param goals the Regions' goals, in the order in which they will be set
+   * @param restoreSources what `chooseRestoreSources` has chosen for clusters that have lost a user
+   */
   constructor(
     protected readonly family: FamilyContext,
     private readonly goals: readonly RegionGoal[],
@@ -72,6 +75,7 @@ export class HsmWriter {
     private readonly leases: Leases,
     private readonly retries: Retries,
     private readonly createdUsers: CreatedUsers,
+    private readonly restoreSources: ReadonlyMap<ClusterId, SyncSource> = new Map(),
   ) {}
 
   /**
@@ -99,7 +103,7 @@ export class HsmWriter {
    * is copied.
    */
   sourcesOf(clusters: readonly ActiveClusterWithState[]): RegionName[] {
-    return clusters.map((cluster) => this.#syncSourceOf(cluster).region)
+    return clusters.map((cluster) => this.#syncSourceOf(cluster).target.region)
   }
 
   /** Turns `syncUser` off for passwords from now on, so that no write needs another cluster. */
@@ -115,7 +119,10 @@ export class HsmWriter {
   async logInAdmins(clusters: readonly ActiveClusterWithState[]): Promise<void> {
     await settleAll(clusters.map((cluster) => this.#connect(cluster)))
     const syncSources = clusters.filter((source) =>
-      clusters.some((cluster) => cluster !== source && this.#syncSourceOf(cluster) === source),
+      clusters.some(
+        (cluster) =>
+          cluster !== source && this.#syncSourceOf(cluster).target.clusterId === source.clusterId,
+      ),
     )
     for (const cluster of [...clusters.slice(0, 1), ...syncSources]) await this.#logInAdmin(cluster)
     await settleAll(clusters.map((cluster) => this.#logInAdmin(cluster)))
@@ -134,9 +141,17 @@ export class HsmWriter {
 
   /**
    * Sets and verifies the targets that aren't verified yet: one target first, and then all clusters
-   * in parallel.
+   * in parallel. Clusters that get a lost user back come last, since their source may be one of the
+   * others.
    */
   async setPasswordsOnClusters(clusters: readonly ActiveClusterWithState[]): Promise<void> {
+    await this.#setFirstThenRest(
+      clusters.filter(({ clusterId }) => !this.restoreSources.has(clusterId)),
+    )
+    await this.#setFirstThenRest(clusters)
+  }
+
+  async #setFirstThenRest(clusters: readonly ActiveClusterWithState[]): Promise<void> {
     const [first] = this.unverifiedTargets(clusters)
     if (first === undefined) return
     await this.setPasswordsOnTargets({ ...first, targets: this.firstTargets(first) })
@@ -265,7 +280,7 @@ export class HsmWriter {
    */
   async #syncUser(write: Write): Promise<boolean> {
     const { cluster, credential } = write
-    const [from] = this.#syncSourceOf(cluster).targets
+    const from = this.#syncSourceOf(cluster).target
     if (!this.#mayCopy || this.verifiedAt([from]) === null) return false
     // `syncUser` may report success and copy nothing. If this user was refused here before, don't
     // risk it: each run would add a failed login, until the user is locked.
@@ -339,17 +354,30 @@ export class HsmWriter {
       return failure
     // Keys belong to a crypto user's ID, which a new user may not get again. So copy it if
     // possible.
-    const [source] = this.#syncSourceOf(cluster).targets
-    const sources = credential.user.type === 'CU' ? new Set([...cluster.targets, source]) : []
-    for (const from of sources) {
+    for (const from of credential.user.type === 'CU' ? cluster.targets : []) {
       const copyFailure = await this.#sendCopy(write, from)
       if (copyFailure !== 'not-sent') return copyFailure ?? this.#sendPassword(write, 'setPassword')
     }
+    if (await this.#copyFromClone(write)) return this.#sendPassword(write, 'setPassword')
     await this.#noteCreation(write)
     const createFailure = await this.#sendPassword(write, 'createUser')
     // Some of the cluster's HSMs may have had the user already. Creating it doesn't change the
     // password there, so set the password again.
     return createFailure ?? this.#sendPassword(write, 'setPassword')
+  }
+
+  /**
+   * Copies a missing crypto user from another cluster that has accepted this password. Returns
+   * whether the target has the user afterward. A refusal is no error, since it may never end, and
+   * the user can still be created.
+   */
+  async #copyFromClone(write: Write): Promise<boolean> {
+    const { session, cluster, target, credential } = write
+    const from = this.#syncSourceOf(cluster).target
+    if (credential.user.type !== 'CU' || from.clusterId === cluster.clusterId) return false
+    if (this.verifiedAt([from]) === null && !this.guard.hasAccepted(from, credential)) return false
+    await this.#sendCopy(write, from)
+    return !lacksUser(await session.listUsers(target), credential.user)
   }
 
   /** Notes that a user is about to be created, if its whole cluster lacks it, or did in the plan. */
@@ -448,8 +476,8 @@ export class HsmWriter {
     })
     // `syncUser` needs the admin on both of its HSMs.
     const syncSource = this.#syncSourceOf(cluster)
-    if (syncSource !== cluster)
-      await this.guard.logInAdmin(session, syncSource, [syncSource.targets[0]])
+    if (syncSource.cluster !== cluster)
+      await this.guard.logInAdmin(session, syncSource.cluster, [syncSource.target])
     await session.prepareWrites?.(cluster.targets[0])
     this.#loggedInSessions.add(session)
     return session
@@ -469,20 +497,26 @@ export class HsmWriter {
    * copies from.
    */
   #adminSession(cluster: ActiveClusterWithState): Promise<HsmSession> {
-    const [from] = this.#syncSourceOf(cluster).targets
+    const from = this.#syncSourceOf(cluster).target
     return this.sessions.get('admin', [...new Set([from, ...cluster.targets])])
   }
 
   /**
-   * Returns the cluster whose first HSM is the source of `syncUser`: the run's first cluster that
-   * gets the same generation. If no password is copied, it returns `cluster` itself.
+   * Returns the source of `syncUser` for a cluster. That is the first HSM on which the run sets the
+   * same generation, unless the cluster has a source for a lost user. If no password is copied, it's
+   * the cluster's own first HSM.
    */
-  #syncSourceOf(cluster: ActiveClusterWithState): ActiveClusterWithState {
+  #syncSourceOf(cluster: ActiveClusterWithState): SyncSource {
     const { copyReplacesPassword } = capabilitiesOf(this.sessions.client.utility)
-    if (!this.#mayCopy || !copyReplacesPassword) return cluster
+    if (!this.#mayCopy || !copyReplacesPassword) return { cluster, target: cluster.targets[0] }
+    const restoreSource = this.restoreSources.get(cluster.clusterId)
+    if (restoreSource) return restoreSource
     const { id } = this.goalOf(cluster).generation
     const sameGeneration = this.goals.filter(({ generation }) => generation.id === id)
-    return sameGeneration.flatMap(({ clusters }) => clusters)[0] ?? cluster
+    const [first = cluster] = sameGeneration
+      .flatMap(({ clusters }) => clusters)
+      .filter(({ clusterId }) => !this.restoreSources.has(clusterId))
+    return { cluster: first, target: first.targets[0] }
   }
 
   /** Returns the goal of a cluster's Region. */

@@ -37,17 +37,23 @@ export type PlanNote =
       readonly writesPerTarget: number
     }
 
-/** A note that some of a Region's targets lack a user whose password is to be set. */
+/** A note that some of a cluster's targets lack a user whose password is to be set. */
 export interface MissingUserNote {
   readonly type: 'missing-user'
   readonly user: string
   /** The targets that lack the user, as `formatTarget` names them. */
   readonly targets: readonly string[]
   /**
-   * What the run is expected to do. Keys belong to a crypto user's ID, which only a `copy` keeps.
-   * It's `create-risking-keys` if a copy would have to come from another cluster.
+   * What the run is expected to do. Keys belong to a crypto user's ID, which only a copy keeps. A
+   * plain `copy` comes from the same cluster. It's `create-risking-keys` if this change can't copy
+   * the user, although a repair could.
    */
-  readonly action: 'copy' | 'create-admin' | 'create-without-keys' | 'create-risking-keys'
+  readonly action:
+    | 'copy'
+    | 'copy-from-clone'
+    | 'create-admin'
+    | 'create-without-keys'
+    | 'create-risking-keys'
 }
 
 /** A wait before a change, until an earlier run's writes can't arrive anymore. */

@@ -1,4 +1,5 @@
 import { accountOf } from '../../aws/arn.js'
+import { groupBy } from '../../core/collections.js'
 import type { RegionName } from '../../core/ids.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import { formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
@@ -80,9 +81,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     maySet: blocker === null && credentials.length > 0,
     regions: settings.regions.map((name) => summarizePlannedRegion(plan, name)),
     stages: stages.map((stage) =>
-      stage.map((regionPlan) =>
-        summarizeStageRegion(plan, regionPlan, regionPlan === stages[0]?.[0]),
-      ),
+      stage.map((regionPlan) => summarizeStageRegion(plan, regionPlan)),
     ),
     risk: riskOf(plan, stages),
     returning: kind.rejoin?.returning ?? [],
@@ -170,7 +169,7 @@ function summarizePlannedRegion(plan: Plan, name: RegionName): RegionSummary {
   return { region: name, state, account: accountOf(regionPlan.callerArn), blocker: null }
 }
 
-function summarizeStageRegion(plan: Plan, regionPlan: RegionPlan, isFirst: boolean): StageRegion {
+function summarizeStageRegion(plan: Plan, regionPlan: RegionPlan): StageRegion {
   const { region, clusters } = regionPlan
   return {
     region: region.name,
@@ -178,7 +177,7 @@ function summarizeStageRegion(plan: Plan, regionPlan: RegionPlan, isFirst: boole
       clusterId,
       hsmIds: hsmIdsOf(targets),
     })),
-    commands: predictCommands(plan, regionPlan, isFirst),
+    commands: predictCommands(plan, regionPlan),
     stops: stopsApplications(plan, regionPlan),
     awaitsHook: awaitsHook(plan, regionPlan),
     isDegraded: conditionInChange(plan, regionPlan) === 'degraded',
@@ -289,8 +288,10 @@ function notesOnRegion(plan: Plan, regionPlan: RegionPlan): PlanNote[] {
 
 function notesOnMissingUser(plan: Plan, regionPlan: RegionPlan, user: HsmUserRef): PlanNote[] {
   const lacking = regionPlan.listings.filter(({ users }) => lacksUser(users, user))
-  if (lacking.length === 0) return []
-  const targets = lacking.map(({ target }) => formatTarget(target))
-  const action = predictUserCreation(plan, regionPlan, user, lacking)
-  return [{ type: 'missing-user', user: user.name, targets, action }]
+  return [...groupBy(lacking, ({ target }) => target.clusterId)].map(([clusterId, listings]) => ({
+    type: 'missing-user',
+    user: user.name,
+    targets: listings.map(({ target }) => formatTarget(target)),
+    action: predictUserCreation(plan, clusterId, user, listings),
+  }))
 }

@@ -101,7 +101,7 @@ export interface RegionPlan extends RegionWithUsers {
 }
 
 /** The users on one target, and who must sign a change there. */
-interface TargetPlan extends UserListing {
+export interface TargetPlan extends UserListing {
   readonly requiredSigners: readonly RequiredSigners[]
   readonly cluster: ActiveClusterWithState
   /**

@@ -45,6 +45,15 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
   })
 
+  test('a repair creates a lost user, as its plan says, since no copy can be signed', async () => {
+    const world = await rotatedWorld({ ...SIGNED, utility })
+    world.hsms.deleteUser(USER, EU)
+    const { plan } = await world.change('repair')
+    expect(plan?.notes).toContainEqual(expect.objectContaining({ action: 'create-without-keys' }))
+    expect(world.calls.matching({ name: 'replicate' })).toEqual([])
+    expect(world.acceptsPublished(EU)).toBe(true)
+  })
+
   test('a failover creates a missing user with signatures', async () => {
     const world = await rotatedWorld({ ...SIGNED, utility })
     world.hsms.deleteUser(USER, EU)
