@@ -394,8 +394,7 @@ function checkKeys({ settings }: FamilyContext, checked: readonly RegionHealth[]
 /** Adds a finding to each Region in which a cluster has missed a rotation of the inactive user. */
 function checkInactiveUser({ settings }: FamilyContext, checked: readonly RegionHealth[]): void {
   const regions = [...readableRegionsByName(checked).values()]
-  const reported = checked.flatMap(({ findings }) => findings.all)
-  for (const { region, code, message } of findMissedRotations(settings, regions, reported)) {
+  for (const { region, code, message } of findMissedRotations(settings, regions)) {
     const health = checked.find(({ name }) => name === region)
     health?.findings.add('error', code, message, { needs: 'inactive-password' })
   }

@@ -227,7 +227,7 @@ function toChangeResult(
   const { error, stopped } = runResult
   const findings = [...runResult.findings]
   if (error === null && !rulesOf(plan.kind).isEmergency)
-    findings.push(...findMissedRotations(family.settings, readableRegions(allRegions), findings))
+    findings.push(...findMissedRotations(family.settings, readableRegions(allRegions)))
   // If another run has taken over, this run's copy of the state is outdated, and its operator
   // shouldn't be told to resume. But a stage that has failed and is still stopped matters more.
   const errors = stopped.length > 0 ? [error] : [error, ...releaseErrors.values()]

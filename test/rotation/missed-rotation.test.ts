@@ -141,8 +141,9 @@ async function expectCuredByStep(
   place = region,
 ): Promise<void> {
   for (const { findings, next } of [result, await world.run(checkFamily)]) {
-    const errors = findings.filter(({ severity }) => severity !== 'note')
-    expect(errors).toMatchObject([{ code: 'BEHIND', region }])
+    expect(findings.filter(({ code }) => code === 'BEHIND')).toMatchObject([
+      { severity: 'error', region },
+    ])
     expect(commandsIn(next)).toEqual(['lockstep rotate start payments'])
   }
   expect(world.hsms.accept(USER, FIRST_PASSWORD, place)).toBe(true)

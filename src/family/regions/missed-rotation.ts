@@ -16,13 +16,10 @@ import { historyOf, publishedCredentials, type Region } from './region.js'
 /**
  * Returns a finding for each running cluster that has missed the last rotation of the inactive user.
  * It goes by the states alone. A cold cluster gets that user's password when it starts.
- * @param reported the command's other findings. A Region is left out if one of those says already
- *   that its inactive user needs a new password.
  */
 export function findMissedRotations(
   settings: FamilySettings,
   regions: readonly Region[],
-  reported: readonly Finding[] = [],
 ): Finding[] {
   if (!settings.alternate) return []
   const history = historyOf(regions)
@@ -31,12 +28,9 @@ export function findMissedRotations(
   if (inactiveUser === undefined) return []
 
   return regions.flatMap((region) => {
-    const isReported = reported.some(
-      (finding) => finding.region === region.name && finding.needs === 'inactive-password',
-    )
     // A Region whose applications still get this user needs a resume or a repair first.
     const isInUse = credentialFor([inactiveUser], publishedCredentials(settings, region))
-    if (isReported || isInUse) return []
+    if (isInUse) return []
     const { document } = region.state
     return region.clusters
       .filter(({ hsms }) => hsms.length > 0)
