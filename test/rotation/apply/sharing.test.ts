@@ -5,6 +5,7 @@ import { checkFamily } from '../../../src/check/check-family.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import { commandsIn } from '../../assertions/screens.js'
 import { keysSeenBy } from '../../scenarios/key-checker.js'
+import { change } from '../../world/changes.js'
 import { TWO_REGIONS } from '../../world/each-call.js'
 import { B, EU, FIRST_PASSWORD, INACTIVE, type Layout, US, USER } from '../../world/layout.js'
 import { rotatedWorld, World } from '../../world/world.js'
@@ -98,7 +99,11 @@ test("a repair isn't done while the HSM refuses to share a key", async () => {
 test("a repair isn't done if the former user was locked before lockstep could store its password", async () => {
   const world = new World(ALTERNATING)
   world.hsms.lock(USER)
-  await world.change('rotate')
+  await world.run((family) => {
+    // No HSM accepts the secret's password, so a person must agree to overwrite it.
+    family.io.askYesNo = async () => true
+    return change(family, 'rotate', { confirm: world.confirm })
+  })
   expect((await world.change('repair')).outcome).toBe('partial')
 })
 
