@@ -5,7 +5,7 @@ import {
   observationsOfChecks,
   readableRegionsByName,
 } from '../../check/region-health.js'
-import { type LockstepError, Message } from '../../core/errors/errors.js'
+import type { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { formatList } from '../../core/text/format.js'
 import type { RunFacts } from '../../family/next-step/facts.js'
@@ -124,25 +124,21 @@ function outcomeOf(
   return allWork && (repairs.length === 0 || !checked.some(needsRepair)) ? 'done' : 'partial'
 }
 
-/**
- * Returns the findings for settings that the failover has ignored. If `after-change` was among them,
- * a repair has ended without it, and no later run knows that it's still needed.
- */
-function settingsFindings({ family, request, repairs }: FamilyFailover): Finding[] {
+/** Returns the findings for settings that the failover has ignored, which may be its hooks. */
+function settingsFindings({ request, checked }: FamilyFailover): Finding[] {
   if (!request.settingsError) return []
   const findings = new Findings(null)
   findings.addError(request.settingsError, 'error')
-  const repaired = repairs.flatMap((repair) => ('working' in repair ? repair.working : []))
-  if (repaired.length > 0 && !family.settings.hooks['after-change'])
+  const owing = formatList(checked.filter(owesAfterChange).map(({ name }) => name))
+  if (owing && request.postponesAfterChange) {
+    const message = `no after-change has run in ${owing}, so applications may be down there`
     findings.add(
       'error',
       'SETTINGS_INVALID',
-      new Message(
-        `no after-change has run in ${formatList(repaired)}, so applications may be down there`,
-        "Restart them yourself. Failing over again won't do that.",
-      ),
-      `Restart the applications in ${formatList(repaired)}.`,
+      message,
+      'Correct lockstep.yaml, and fail over again.',
     )
+  }
   return findings.all
 }
 
@@ -222,7 +218,9 @@ function stepFacts(
   const wasLeftAlone =
     change?.outcome === 'partial' &&
     brokenRegions.some(
-      (health) => owesAfterChange(health) || health.region?.state.document.generations.length === 0,
+      (health) =>
+        (owesAfterChange(health) && !request.postponesAfterChange) ||
+        health.region?.state.document.generations.length === 0,
     )
   const newUser = findings.find(({ code }) => code === 'USER_CREATED')
   const lacksKeys = findings.some(({ code }) => code === 'KEYS_MISSING')

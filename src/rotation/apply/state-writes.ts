@@ -99,7 +99,8 @@ export function recordRestart(stage: StageRun, goal: RegionGoal): Promise<void> 
   return updateEach(stage, [goal], (draft) => {
     markVerified(draft, stage, goal)
     if (!goal.isRestartOnlyUndo) draft.lastPublished = goal.generation.id
-    draft.changing = changingTo(goal, { stopped: false, owesAfterChange: false })
+    const owesAfterChange = stage.request.postponesAfterChange === true
+    draft.changing = changingTo(goal, { stopped: false, owesAfterChange })
   })
 }
 
@@ -111,6 +112,7 @@ export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promis
     markEnded(draft, stage, endedAt)
     markVerified(draft, stage, goal)
     if (!goal.isRestartOnlyUndo) draft.lastPublished = goal.generation.id
+    if (stage.request.postponesAfterChange && isAfterChangeOwed(draft)) return
     draft.changing = null
     // After an undo or a failover, the Region may still wait for the rotation. Keep its history and
     // its count of attempts until then.
@@ -142,7 +144,9 @@ export function recordRelease(
     draft.changing.error = pause ? new UntrustedText(pause.code) : undefined
     // A write whose answer was lost may have marked applications as stopped that nothing has
     // touched.
-    if (run.progress.needNoRestart.has(region) && draft.lastPublished === goal.publishedId)
+    const isUntouched =
+      run.progress.needNoRestart.has(region) && draft.lastPublished === goal.publishedId
+    if (isUntouched && !run.request.postponesAfterChange)
       draft.changing = { ...draft.changing, stopped: false, owesAfterChange: false }
     // Once a cluster is marked as verified, an unknown password in the secret counts as set by a
     // person, and stops a repair (see `driftedCredentials`). So don't mark any while the
