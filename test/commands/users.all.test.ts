@@ -56,7 +56,7 @@ test("with --cluster, a family's user still gets the family's step", async () =>
   await lockstep('repair --current-password prompt')
   await fleet.fault('missing-user', '--user', 'CU:app', '--region', EU)
   expect(onlyCommandOf(await lockstep(`users list ${CLUSTERS}`))).toBe('repair main')
-  expect(await lockstep('repair --dry-run')).toMatch(/may lose its keys.*syncUser/)
+  expect(await lockstep('repair --dry-run')).toContain('will copy app from a clone')
 })
 
 test("users verify exits with 6 at a refusal and with 3 if it couldn't tell, and shows no password", async () => {
