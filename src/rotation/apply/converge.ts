@@ -39,7 +39,7 @@ import {
   requireStillWorking,
 } from './health-checks.js'
 import { HsmWriter } from './hsm-writer.js'
-import { setInactiveUsers, shareKeys } from './keys.js'
+import { checkKeysOfCreatedUsers, setInactiveUsers, shareKeys } from './keys.js'
 import { Leases } from './leases.js'
 import { Retries } from './retries.js'
 import { finishRejoin } from './returning-regions.js'
@@ -228,6 +228,7 @@ async function runStages(run: Run): Promise<void> {
     await requireStillWorking(run, stages.slice(0, -1).flat())
   }
   await finishRejoin(run)
+  await checkKeysOfCreatedUsers(run)
 }
 
 /** Throws if the run should pause before the stage of these Regions, while nothing is stopped. */

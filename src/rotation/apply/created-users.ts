@@ -63,7 +63,7 @@ export class CreatedUsers {
     // Applications don't get the inactive user of `alternate`.
     if (!credentialFor([user], goal.credentials)) return false
     if (rulesOf(this.plan.kind).isEmergency) return true
-    // With CloudHSM CLI, `check` names the missing keys, and `keys sync` copies them.
+    // CloudHSM CLI can list the keys, so `checkKeysOfCreatedUsers` needn't guess.
     if (capabilitiesOf(this.plan.sessions.client.utility).listsKeys) return false
     const isInUse = credentialFor([user], goal.published) !== undefined
     return isInUse || hadVerifiedUser(goal.stateBefore, cluster.clusterId, user)

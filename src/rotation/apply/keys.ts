@@ -1,4 +1,5 @@
-// With `alternate`, applications switch to another user, who needs the same keys.
+// Applications need their keys when they get another user: the other one of `alternate`, or one that
+// the run has had to create.
 
 import {
   catchExpected,
@@ -27,11 +28,12 @@ import { rulesOfLastDecision } from '../../family/state/decisions.js'
 import { userRecord } from '../../family/state/document.js'
 import { isUnfinished, rollbackToSuggest } from '../../family/state/history.js'
 import { wasRefused } from '../../family/state/refusals.js'
+import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { rulesOf } from '../model/change-rules.js'
 import type { InactiveUser } from '../plan/inactive-user.js'
 import type { RegionGoal } from './goal.js'
-import { inPhase, isBeingChanged, type StageRun } from './run.js'
-import { listActiveClusters, reconnect } from './set-passwords.js'
+import { inPhase, isBeingChanged, type Run, type StageRun } from './run.js'
+import { clustersOf, listActiveClusters, reconnect } from './set-passwords.js'
 import { recordInactive } from './state-writes.js'
 
 /** The remedy if lockstep can't log in as the inactive user: a rotation gives it a new password. */
@@ -124,9 +126,52 @@ export async function shareKeysAgain(stage: StageRun, goal: RegionGoal): Promise
   }
 }
 
+/**
+ * Adds a finding for each user that the run has created, and that sees no key although it does on a
+ * clone. Three cases have stricter rules already: a failover and CMU in `CreatedUsers`, and
+ * `alternate` in `shareKeysAgain`.
+ * @throws {LockstepError} if a cluster doesn't answer, or refuses the password
+ */
+export async function checkKeysOfCreatedUsers(run: Run): Promise<void> {
+  const { family, kind, sessions, createdUsers, progress } = run
+  const { listsKeys } = capabilitiesOf(sessions.client.utility)
+  if (!listsKeys || family.settings.alternate || rulesOf(kind).isEmergency) return
+  const clusters = clustersOf(progress.ended)
+  // Outside a failover, all Regions get the same passwords.
+  for (const credential of progress.ended[0]?.credentials ?? []) {
+    const created = clusters.filter(({ clusterId }) => createdUsers.has(clusterId, credential.user))
+    if (created.length === 0) continue
+    const keyless = await keylessClusters(run, clusters, credential)
+    if (keyless.length === clusters.length) continue
+    for (const cluster of created.filter((candidate) => keyless.includes(candidate))) {
+      const { text } = noKeysError(credential.user.name, cluster)
+      const message = text.withDetails('lockstep had to create that user there.')
+      noteKeysAtRisk(run, cluster, message, { needs: 'keys', remedy: null })
+    }
+  }
+}
+
+/** Returns the clusters on which a user sees no key. A listing that fails counts as a failed probe. */
+async function keylessClusters(
+  run: Run,
+  clusters: readonly ActiveClusterWithState[],
+  credential: Credential,
+): Promise<ActiveClusterWithState[]> {
+  const keyless = []
+  for (const cluster of clusters) {
+    const result = await catchExpected(seesNoKey(run, cluster, credential))
+    if (result instanceof LockstepError) {
+      run.progress.lastLoginError.set(cluster.region, result)
+      throw result
+    }
+    if (result) keyless.push(cluster)
+  }
+  return keyless
+}
+
 /** Tells whether a user sees only public keys on a cluster, or none. It lists them if necessary. */
 async function seesNoKey(
-  { writer, progress }: StageRun,
+  { writer, progress }: Run,
   cluster: ActiveClusterWithState,
   credential: Credential,
 ): Promise<boolean> {
@@ -225,7 +270,7 @@ async function shareOnCluster(
 }
 
 function noteKeysAtRisk(
-  { progress }: StageRun,
+  { progress }: Run,
   { region }: ActiveClusterWithState,
   message: Message,
   remedy: Pick<Finding, 'remedy' | 'needs'>,

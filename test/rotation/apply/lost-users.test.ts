@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { Secret } from '../../../src/core/text/secret.js'
 import type { CommandResult } from '../../../src/family/results/command-result.js'
+import { commandsIn } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
 import { B, EU, type Layout, US, USER } from '../../world/layout.js'
 import { failBackOne, failOverOne } from '../../world/recovery.js'
@@ -192,4 +193,21 @@ test('the first creation of a user that applications have never had is no findin
   const world = new World({ ...CMU, secrets: 'empty', hooks: false })
   world.hsms.deleteUser(USER, US)
   expect(await world.change('rotate')).toMatchObject({ outcome: 'done', findings: [] })
+})
+
+describe('with CloudHSM CLI, a repair that creates the user', () => {
+  test("isn't done if only a clone has that user's keys", async () => {
+    const world = await rotatedWorld({ clusters: [US_CLUSTER, EU_CLUSTER] })
+    world.hsms.makeKey(US, 'signing')
+    world.hsms.deleteUser(USER, EU)
+    const { outcome, working, next } = await world.change('repair')
+    expect({ outcome, working }).toEqual({ outcome: 'partial', working: [US] })
+    expect(commandsIn(next)).toEqual([expect.stringContaining('keys sync')])
+  })
+
+  test('is done if the user has no keys anywhere', async () => {
+    const world = await rotatedWorld({ clusters: [US_CLUSTER, EU_CLUSTER] })
+    world.hsms.deleteUser(USER, EU)
+    expect((await world.change('repair')).outcome).toBe('done')
+  })
 })
