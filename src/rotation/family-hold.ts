@@ -4,20 +4,36 @@
 import { hasCode } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import { formatList } from '../core/text/format.js'
+import type { Region } from '../family/regions/region.js'
 import type { RegionStatus, Status } from '../family/regions/status.js'
 import type { CommandResult } from '../family/results/command-result.js'
+import { isAfterChangeOwed } from '../family/state/document.js'
 import { LeaseLostError } from '../family/state/stored-state.js'
 import type { ChangeResult } from './model/change.js'
 
 /**
  * Returns why a family holds the others back, as far as its states show, or null if it doesn't. A
- * Region in which another run is still at work doesn't count, since that run will start it again.
+ * Region whose lease another run holds counts only while it waits for `after-change`, since that
+ * run may hang in the hook, or may have been killed there on another host.
  */
 export function reasonToHold(status: Status): string | null {
   return describeTrouble(
     status,
-    status.regions.filter(({ inUse }) => !inUse),
+    status.regions.filter(({ inUse, owesAfterChange }) => !inUse || owesAfterChange),
   )
+}
+
+/**
+ * Returns why a family that is failed over holds the others back, or null if it doesn't. A person
+ * may have failed over because a hook had failed, which the lost Region's state then still says.
+ */
+export function reasonToHoldInOutage(family: string, regions: readonly Region[]): string | null {
+  const failed = regions.filter(
+    ({ state: { document } }) =>
+      isAfterChangeOwed(document) && String(document.changing?.error) === 'HOOK_FAILED',
+  )
+  const names = formatList(failed.map(({ name }) => name))
+  return names ? `the after-change of ${family} has failed in ${names}` : null
 }
 
 /** Returns why a family that this run has changed holds the others back, or null if it doesn't. */

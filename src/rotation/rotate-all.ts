@@ -15,6 +15,7 @@ import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { asResumeOfAll } from '../family/next-step/several-families.js'
 import { readFamily } from '../family/regions/read-family.js'
+import { readableRegions } from '../family/regions/region.js'
 import { computeStatus, type RegionStatus } from '../family/regions/status.js'
 import {
   type CommandResult,
@@ -24,7 +25,7 @@ import {
 } from '../family/results/command-result.js'
 import { asksForPassphrase } from '../family/settings/settings.js'
 import { confirmBatch, hasUsablePlan, planBatch, replanAndApply } from './batch-plan.js'
-import { reasonToHold, reasonToHoldAfter } from './family-hold.js'
+import { reasonToHold, reasonToHoldAfter, reasonToHoldInOutage } from './family-hold.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import type { ChangeRequest, ChangeResult } from './model/change.js'
@@ -150,10 +151,11 @@ async function changeInTurn(
       const reason = reasonToHoldAfter(result)
       if (reason === null) holds.delete(family)
       else holds.set(family, { reason, next: result.next })
-    } else if (!('status' in result) || reasonToHold(result.status) !== null) {
-      // Another run may have left the family stopped since this one began.
+    } else if (holds.has(family) || !('status' in result) || reasonToHold(result.status) !== null) {
+      // Another run may have stopped or mended the family since this one began.
       const hold = await readHold(family, skip, due)
       if (hold) holds.set(family, hold)
+      else if ('status' in result) holds.delete(family)
     }
   }
 
@@ -227,6 +229,9 @@ async function readHold(
   const snapshot = await catchExpected(readFamily(family, requestedSkip))
   if (snapshot instanceof LockstepError) return null
   const { allRegions, skip } = snapshot
-  const reason = reasonToHold(computeStatus(family, allRegions, skip))
+  const lost = readableRegions(allRegions).filter(({ name }) => skip.lost.includes(name))
+  const reason =
+    reasonToHold(computeStatus(family, allRegions, skip)) ??
+    reasonToHoldInOutage(settings.name, lost)
   return reason === null ? null : { reason, next: nextStep(family, allRegions, skip) }
 }

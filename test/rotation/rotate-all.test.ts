@@ -6,16 +6,18 @@ import { changeView } from '../../src/cli/views/change-result.js'
 import { renderResults, resultNotice } from '../../src/cli/views/command-result.js'
 import { renderStatus } from '../../src/cli/views/status.js'
 import { Secret } from '../../src/core/text/secret.js'
+import { failOver } from '../../src/dr/failover/failover.js'
 import {
   aggregateResults,
   type CommandResult,
   exitCodeFor,
 } from '../../src/family/results/command-result.js'
 import { reasonToHold, reasonToHoldAfter } from '../../src/rotation/family-hold.js'
-import { type RotateAllRequest, resumeAll } from '../../src/rotation/rotate-all.js'
+import { type RotateAllRequest, resumeAll, rotateAll } from '../../src/rotation/rotate-all.js'
 import { readStatus, readStatusReport } from '../../src/status/status-report.js'
 import { errorOf } from '../assertions/errors.js'
 import { commandsIn, expectScreen } from '../assertions/screens.js'
+import { skipping } from '../harness/skip.js'
 import { EU, type Layout, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 import { rotatedWorld } from '../world/world.js'
@@ -49,6 +51,29 @@ describe('a broken after-change', () => {
     world.calls.failAfterChange(US)
     expect(reasonToHoldAfter(await world.change('rotate'))).toContain(US)
     expect(reasonToHold(await world.run(readStatus))).toContain(US)
+  })
+
+  test('reaches no second family after the job was killed in it on another host', async () => {
+    const { world, run, open, changedUsers } = await dueFamilies()
+    world.calls.at({ name: 'after-change' }, 'kill-before')
+    const request = { ...JOB, confirm: world.confirm }
+    await world.start(async (family) => rotateAll(await open(family, NAMES), request)).stopped()
+    await world.time.pass(MINUTE)
+    expect(outcomesOf(await run(JOB))).toEqual(['failed', 'blocked', 'blocked'])
+    expect(changedUsers()).toEqual(['a'])
+  })
+
+  test('reaches no second family after the first has failed over', async () => {
+    const { world, run, open } = manyFamilies({ a: [0, 4], b: [1] }, { hooks: true })
+    await run()
+    await world.time.pass(DAY)
+    world.calls.at({ name: 'after-change', region: US }, 'deny', 'always')
+    await run(JOB)
+    await world.run(async (family) =>
+      failOver(await open(family, ['a'], skipping(US)), { lost: [US], confirm: world.confirm }),
+    )
+    await world.time.pass(DAY)
+    expect(outcomesOf(await run(JOB))).toEqual(['on-hold', 'blocked'])
   })
 
   test("reaches only one family of a person's rotation", async () => {

@@ -90,7 +90,7 @@ function isStoppedOrTakenOver(world: World, pid: number, result: CommandResult):
   const hasJustEnded = world.calls.all.some((call) => call.pid !== pid && call.sentAt >= since)
   const mayHaveSeenLease = result.error?.code === 'IN_USE' || result.outcome === 'on-hold'
   if (mayHaveSeenLease && hasJustEnded) return false
-  // A family that is in use doesn't count, and neither does a Region that the job hasn't called.
+  // A family that is in use needn't count, and neither does a Region that the job hasn't called.
   const leftStopped = stoppedRegions(world).filter(
     (region) => !world.state(region)?.lease && calls.some((call) => call.region === region),
   )
