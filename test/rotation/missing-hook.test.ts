@@ -79,6 +79,18 @@ test.each([
   expect(world.applicationsWork(EU)).toBe(true)
 })
 
+test("a repair doesn't stop a Region that half works, if it couldn't start it again", async () => {
+  const world = await rotatedWorld({
+    utility: 'cmu',
+    hooks: true,
+    clusters: [{ region: EU, hsms: 2 }],
+  })
+  world.missingCommands.add('after-change')
+  world.hsms.lock(USER, world.hsms.in(EU)[0]?.hsmId)
+  expect((await world.change('repair')).error?.code).toBe('SETTINGS_INVALID')
+  expect(world.hooks).toEqual([])
+})
+
 /** Returns a rotated world whose host has since lost the commands of both hooks. */
 async function worldWithoutCommands(layout: Layout = {}): Promise<World> {
   const world = await rotatedWorld({ hooks: true, ...layout })

@@ -324,6 +324,8 @@ async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<vo
   const canStop = stage.family.settings.hooks['before-change'] !== undefined
   if (running.length === 0 || !isBlocked || !canStop) throw failure
 
+  // The plan didn't expect to stop these applications, so it may not have checked the hooks.
+  await stage.family.hooks.requireFirstCommands()
   await recordStop(stage, running).finally(() => enableRetriesIfWaiting(stage))
   await stopApplicationsAndCheckSessions(stage, running)
   await setPasswords(stage)
