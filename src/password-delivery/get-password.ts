@@ -218,12 +218,14 @@ function withHookDefaults(
 /**
  * Checks that this AWS account has the family's clusters. If CloudHSM's API is down, throttles or
  * fails, it only warns, since a password may be needed most at such a time. A denied request or a
- * failed sign-in stays an error, because either can mean that the account is wrong.
+ * failed sign-in stays an error, because either can mean that the account is wrong. So does any
+ * fault if the state records only other clusters, since it may then be another family's.
  */
 async function checkAccount(family: FamilyContext, region: RegionName): Promise<void> {
   const error = await catchExpected(requireOwnAccount(family, region))
   if (error === undefined) return
   if (!hasCode(error, 'AWS_UNREACHABLE', 'AWS_FAILED')) throw error
+  if (family.states.mayBeForeign(await family.states.read(region))) throw error
   family.io.report({
     type: 'warning',
     message: error.text.withPrefix("Can't check that this password is for your clusters: "),

@@ -2,6 +2,7 @@ import { readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import { awsError } from '../../src/aws/errors.js'
+import { LockstepError } from '../../src/core/errors/errors.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { emptyState, formatState } from '../../src/family/state/document.js'
 import { newGeneration } from '../../src/family/state/history.js'
@@ -16,7 +17,7 @@ import { RecordingIo } from '../harness/io.js'
 import { secretFinder } from '../harness/secret-search.js'
 import { skipping } from '../harness/skip.js'
 import { tempFolders } from '../harness/temp-folder.js'
-import { EU, FIRST_PASSWORD, INACTIVE, STATE, US, USER } from '../world/layout.js'
+import { A, EU, FIRST_PASSWORD, INACTIVE, STATE, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
 
@@ -128,6 +129,18 @@ describe('password get', () => {
     })
     expect(world.hsms.accept(USER, password, US)).toBe(true)
     expect(world.events).toMatchObject([{ type: 'warning' }])
+  })
+
+  test("it fails if CloudHSM's API doesn't answer, and the state is of other clusters", async () => {
+    const world = await rotatedWorld()
+    const state = world.cloud.read(US, STATE) ?? ''
+    world.cloud.write(US, STATE, state.replaceAll(A, 'cluster-zzzzzzzzzzz'))
+    const error = new LockstepError('AWS_UNREACHABLE', "AWS doesn't answer")
+    const delivery = world.run((family) => {
+      jest.spyOn(family, 'listClusters').mockRejectedValue(error)
+      return getPassword(family, {})
+    })
+    expect(await errorOf(delivery)).toBe(error)
   })
 
   test("it fails if CloudHSM's API denies access, since the account may be wrong", async () => {

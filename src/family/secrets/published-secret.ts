@@ -17,7 +17,12 @@ import type { FamilyContext } from '../context/family.js'
 import { type FamilySettings, secretIn } from '../settings/settings.js'
 import { adminSecretsOf } from './admin-secret.js'
 import { type AppIdentity, appIdentitiesOf, includesCredential } from './credentials.js'
-import { APPLICATION_FORMAT, type SecretFormat, SecretInUseError } from './secret-text.js'
+import {
+  APPLICATION_FORMAT,
+  OtherUserError,
+  type SecretFormat,
+  SecretInUseError,
+} from './secret-text.js'
 
 const OTHER_FORM_REMEDY =
   'To keep its form, remove "secret" from lockstep.yaml, and let after-change write it with "password get". The recipe is "A secret of another form" in docs/applications.md.'
@@ -120,6 +125,7 @@ export class PublishedSecret {
       this.#version = version
     } catch (error) {
       if (!hasCode(error, 'SECRET_UNUSABLE') || this.format !== APPLICATION_FORMAT) throw error
+      if (error instanceof OtherUserError) throw error
       if (error instanceof SecretInUseError) throw error.appendRemedy(OTHER_FORM_REMEDY)
       throw (error as LockstepError).appendRemedy({
         instruction: `${OTHER_FORM_REMEDY} If it's only a placeholder that no application reads, empty it, and lockstep fills it:`,

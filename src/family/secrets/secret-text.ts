@@ -22,6 +22,9 @@ import { tryOrNull } from '../../core/try-or-null.js'
  */
 export class SecretInUseError extends LockstepError {}
 
+/** The error for a secret of another user. It may be another family's, so no remedy may write it. */
+export class OtherUserError extends LockstepError {}
+
 /** Keys that mean a user, such as `username`, `db_user` or `cuName`. */
 const USER_KEY = /(user|login|(^|[_.-])cu)[_.-]?(name|id)?$/i
 /** Keys that can only mean the HSM's user or PIN, never another system's. */
@@ -353,9 +356,9 @@ function noCredentialError(
     )
   }
   // The secret's own user isn't shown, since that could be a misplaced password.
-  return new SecretInUseError(
+  return new OtherUserError(
     'SECRET_UNUSABLE',
     `${label} names another user`,
-    `If ${name} is a typo, correct "users" in lockstep.yaml.`,
+    `If ${name} is a typo, correct "users" in lockstep.yaml. Otherwise "secret" may name another family's secret, so give this family one of its own.`,
   )
 }

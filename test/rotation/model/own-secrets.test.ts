@@ -6,7 +6,7 @@ import type { FamilyContext } from '../../../src/family/context/family.js'
 import { rotateAdmins } from '../../../src/rotation/rotate-admins.js'
 import { rotateIfDue } from '../../../src/rotation/schedule.js'
 import { errorOf } from '../../assertions/errors.js'
-import { commandsIn } from '../../assertions/screens.js'
+import { commandsIn, stepText } from '../../assertions/screens.js'
 import { change } from '../../world/changes.js'
 import {
   ADMIN,
@@ -160,3 +160,15 @@ async function expectRefusal(world: World, command: Command): Promise<void> {
   expect(world.calls.hsmWrites.length).toBe(0)
   expect(world.hooks).toEqual([])
 }
+
+test("the remedy for a secret of another user doesn't advise writing to it", async () => {
+  const world = new World()
+  world.cloud.write(
+    US,
+    world.settings.secret ?? '',
+    JSON.stringify({ username: 'production', password: 'TEST-other' }),
+  )
+  const { remedy } = await errorOf(world.change('rotate'))
+  expect(stepText(remedy)).toContain(WARNING)
+  expect(stepText(remedy)).not.toMatch(/write|put-secret-value/)
+})
