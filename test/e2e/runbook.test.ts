@@ -224,7 +224,7 @@ function describeFleet(): object {
     ],
     keys: [{ label: 'signing', owner: users[0], sharedWith: users.slice(1) }],
     clusters: [
-      { clusterId: source, region: US, hsms: 1 },
+      { clusterId: source, region: US, hsms: 2 },
       { clusterId: clone, region: standby, hsms, clonedFrom: source },
     ],
   }))
