@@ -61,7 +61,7 @@ test.each([
   await world.startChange('rotate').stopped()
   const { settings } = world
   const hooks = { 'before-change': undefined, 'after-change': undefined }
-  world.settings = { ...world.settings, hooks }
+  world.settings = { ...settings, hooks, hasMisplacedAfterChange: true }
   const settingsError = new LockstepError('SETTINGS_INVALID', "after-change isn't inside a family")
   const { outcome, findings, next } = await world.run((family) =>
     failOverOne(family, { lost: [US], confirm: world.confirm, settingsError }),

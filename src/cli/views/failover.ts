@@ -23,7 +23,7 @@ const CONDITION_VERDICTS: Record<Condition, Verdict> = {
   works: { tone: 'ok', text: 'works' },
   refuses: { tone: 'failed', text: 'refuses its password' },
   degraded: { tone: 'failed', text: 'refuses its password on some HSMs' },
-  'without-keys': { tone: 'failed', text: "doesn't work: its user sees no key" },
+  'without-keys': { tone: 'failed', text: "doesn't work: its user is new or sees no key" },
   stopped: { tone: 'warning', text: 'may be down: a password change is unfinished' },
   cold: { tone: 'warning', text: 'is cold: it has no HSMs' },
   unreachable: { tone: 'unknown', text: 'is unreachable' },

@@ -125,12 +125,12 @@ function outcomeOf(
 }
 
 /** Returns the findings for settings that the failover has ignored, which may be its hooks. */
-function settingsFindings({ request, checked }: FamilyFailover): Finding[] {
+function settingsFindings({ family, request, checked }: FamilyFailover): Finding[] {
   if (!request.settingsError) return []
   const findings = new Findings(null)
   findings.addError(request.settingsError, 'error')
   const owing = formatList(checked.filter(owesAfterChange).map(({ name }) => name))
-  if (owing && request.postponesAfterChange) {
+  if (owing && family.settings.hasMisplacedAfterChange) {
     const message = `no after-change has run in ${owing}, so applications may be down there`
     findings.add(
       'error',
@@ -219,7 +219,7 @@ function stepFacts(
     change?.outcome === 'partial' &&
     brokenRegions.some(
       (health) =>
-        (owesAfterChange(health) && !request.postponesAfterChange) ||
+        (owesAfterChange(health) && !run.family.settings.hasMisplacedAfterChange) ||
         health.region?.state.document.generations.length === 0,
     )
   const newUser = findings.find(({ code }) => code === 'USER_CREATED')

@@ -116,15 +116,7 @@ export class FamilyFailover {
     for (const message of describeNotFailedBack(checked))
       family.io.report({ type: 'warning', message })
     const outageWrites = (await Promise.all(records.values())).map(({ write }) => write)
-    const postponesAfterChange =
-      Boolean(request.settingsError) && !family.settings.hooks['after-change']
-    const run = new FamilyFailover(
-      family,
-      skip,
-      { ...request, postponesAfterChange },
-      outageWrites,
-      checked,
-    )
+    const run = new FamilyFailover(family, skip, request, outageWrites, checked)
     for (const health of checked.filter(({ name }) => run.regionsToStart.includes(name)))
       run.startPlans.push(...(await planStart(health, await run.#listBackups(health))))
     return run

@@ -129,10 +129,11 @@ export function parseSettings(
   for (const [name, keys] of familyEntries) {
     const merged = isMapping(keys) ? { ...outline.data.defaults, ...keys } : keys
     const entry = familySchema.safeParse(merged, PARSE_OPTIONS)
-    // A family that has lost its `after-change` must not stop applications that it can't start.
-    if (entry.success && misplaced.includes('after-change') && !entry.data['after-change'])
-      entry.data['before-change'] = undefined
-    if (entry.success) families.set(name, resolveSettings(name, entry.data, resolve(path)))
+    if (entry.success)
+      families.set(
+        name,
+        withMisplacedHook(resolveSettings(name, entry.data, resolve(path)), misplaced),
+      )
     else families.set(name, issueToError(entry.error.issues, ['families', name], yaml))
   }
   const names = [...families.keys()]
@@ -165,6 +166,16 @@ export function parseSettings(
 /** Tells whether an entry of `families` is a setting. A family may have a setting's name too. */
 function isMisplacedSetting([key, value]: [string, unknown]): boolean {
   return Object.hasOwn(familySchema.shape, key) && !isMapping(value)
+}
+
+/**
+ * Marks a family whose `after-change` may be among the misplaced keys. It also loses its
+ * `before-change`, so that it can't stop applications that it couldn't start.
+ */
+function withMisplacedHook(settings: FamilySettings, misplaced: readonly string[]): FamilySettings {
+  if (!misplaced.includes('after-change') || settings.hooks['after-change']) return settings
+  const hooks = { 'before-change': undefined, 'after-change': undefined }
+  return { ...settings, hooks, hasMisplacedAfterChange: true }
 }
 
 /** Returns the error for settings directly under `families`, at the first one's line, or null. */

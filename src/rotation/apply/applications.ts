@@ -157,7 +157,7 @@ async function repeatFailedHook(stage: StageRun, goal: RegionGoal): Promise<void
   }
 }
 
-/** Runs `after-change` if a Region needs it, and records that it's no longer owed. */
+/** Runs `after-change` if a Region needs it, and records the restart. */
 async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
   const { family, progress } = stage
   const region = goal.region.name

@@ -93,13 +93,14 @@ export function recordPublish(stage: StageRun, goal: RegionGoal): Promise<void> 
 
 /**
  * Records that `after-change` has run, and which clusters were verified. The Region then no longer
- * counts as stopped, so a failover leaves it alone.
+ * counts as stopped, so a failover leaves it alone. A hook that was misplaced in lockstep.yaml
+ * hasn't run, and stays owed.
  */
 export function recordRestart(stage: StageRun, goal: RegionGoal): Promise<void> {
   return updateEach(stage, [goal], (draft) => {
     markVerified(draft, stage, goal)
     if (!goal.isRestartOnlyUndo) draft.lastPublished = goal.generation.id
-    const owesAfterChange = stage.request.postponesAfterChange === true
+    const owesAfterChange = stage.family.settings.hasMisplacedAfterChange === true
     draft.changing = changingTo(goal, { stopped: false, owesAfterChange })
   })
 }
@@ -112,7 +113,7 @@ export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promis
     markEnded(draft, stage, endedAt)
     markVerified(draft, stage, goal)
     if (!goal.isRestartOnlyUndo) draft.lastPublished = goal.generation.id
-    if (stage.request.postponesAfterChange && isAfterChangeOwed(draft)) return
+    if (stage.family.settings.hasMisplacedAfterChange && isAfterChangeOwed(draft)) return
     draft.changing = null
     // After an undo or a failover, the Region may still wait for the rotation. Keep its history and
     // its count of attempts until then.
@@ -146,7 +147,7 @@ export function recordRelease(
     // touched.
     const isUntouched =
       run.progress.needNoRestart.has(region) && draft.lastPublished === goal.publishedId
-    if (isUntouched && !run.request.postponesAfterChange)
+    if (isUntouched && !run.family.settings.hasMisplacedAfterChange)
       draft.changing = { ...draft.changing, stopped: false, owesAfterChange: false }
     // Once a cluster is marked as verified, an unknown password in the secret counts as set by a
     // person, and stops a repair (see `driftedCredentials`). So don't mark any while the

@@ -38,18 +38,13 @@ export interface ChangeRequest {
    * password, a rotation can't be rolled back.
    */
   readonly promptsForCurrentPassword?: boolean | undefined
-  /**
-   * Whether the family may have an `after-change` that this run couldn't read. A Region that needs
-   * the hook then goes on owing it, so that the next run makes up for it.
-   */
-  readonly postponesAfterChange?: boolean | undefined
   /** The Region before whose stage the run pauses. */
   readonly pauseBefore?: RegionName | undefined
   /** The text of `--reason`, which is stored with the decision. */
   readonly reason?: string | undefined
   /**
    * Which try of a scheduled rotation this is, counted from 1. The count starts again once a change
-   * has finished. Only `rotateIfDue` sets it.
+   * has finished. Only `runDueChange` sets it.
    */
   readonly scheduledAttempt?: number | undefined
   /**
