@@ -10,13 +10,14 @@ import { compareKeys } from '../family/keys/compare-keys.js'
 import { reportKeyGaps } from '../family/keys/key-findings.js'
 import { isPublicKey } from '../family/keys/keys.js'
 import { noKeysError } from '../family/logins/login.js'
+import { owesConfiguredHook } from '../family/regions/condition.js'
 import { publishedCredentials } from '../family/regions/region.js'
 import { startedClusters } from '../family/regions/targets.js'
 import { Findings } from '../family/results/findings.js'
 import { identitiesWithoutPassword } from '../family/secrets/credentials.js'
 import { readSecrets } from '../family/secrets/published-secret.js'
 import type { FamilySettings } from '../family/settings/settings.js'
-import { countsAsStopped, type UnfinishedChange, unlessExpired } from '../family/state/document.js'
+import { countsAsStopped, type RegionState, unlessExpired } from '../family/state/document.js'
 import { liveLease } from '../family/state/lease.js'
 import type { StoredState } from '../family/state/stored-state.js'
 import { checkLogins } from './logins.js'
@@ -69,8 +70,7 @@ export async function checkRegion(
   const secrets = await findings.catchAsFinding(() => readSecrets(family, name))
   if (state && secrets) health.region = { name, clusters: listed, state, secrets }
 
-  const changing = state?.document.changing
-  if (changing) reportUnfinished(health, changing)
+  if (state?.document.changing) reportUnfinished(health, state.document)
   if (state && !mayLogIn(health, state, request)) return health
 
   const published = health.region ? publishedCredentials(family.settings, health.region) : []
@@ -99,13 +99,10 @@ export function noteColdClusterCost(
   }
 }
 
-function reportUnfinished(
-  { family, name, findings }: RegionHealth,
-  changing: UnfinishedChange,
-): void {
+function reportUnfinished({ family, name, findings }: RegionHealth, state: RegionState): void {
   let message = `a password change is unfinished in ${name}`
-  if (changing.stopped) message += ', which may be down'
-  else if (changing.owesAfterChange && family.settings.hooks['after-change'])
+  if (countsAsStopped(state)) message += ', which may be down'
+  else if (owesConfiguredHook(family.settings, state))
     message += ", where after-change hasn't succeeded yet"
   findings.add('error', 'UNFINISHED_CHANGE', message, { needs: 'repair' })
 }

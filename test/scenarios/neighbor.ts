@@ -34,7 +34,7 @@ export async function rotateWithNeighbor(
   const [neighbor, neighborFamily] = await openNeighbor(world)
   const isBroken = request.neighbor === 'before' && random.chance(0.5)
   if (isBroken) neighbor.calls.at({ name: 'after-change' }, 'partial', 'always')
-  const wasStopped = stoppedRegions(world)
+  const wasStopped = stoppedOrOwingRegions(world)
 
   // A family that is stopped comes first, so the file's order doesn't tell whose turn is first.
   let first: string | undefined
@@ -57,7 +57,7 @@ export async function rotateWithNeighbor(
   const isAlone = world.processes.every(
     (process) => process.pid === pid || process.state !== 'running',
   )
-  if (first === 'neighbor' && stoppedRegions(neighbor).length > 0 && working && isAlone)
+  if (first === 'neighbor' && stoppedOrOwingRegions(neighbor).length > 0 && working && isAlone)
     checker.fail(9, `run ${pid} stops ${working.region}, although another family is stopped`)
 
   const result = results.find((candidate) => candidate.family === family.settings.name)
@@ -91,7 +91,7 @@ function isStoppedOrTakenOver(world: World, pid: number, result: CommandResult):
   const mayHaveSeenLease = result.error?.code === 'IN_USE' || result.outcome === 'on-hold'
   if (mayHaveSeenLease && hasJustEnded) return false
   // A family that is in use needn't count, and neither does a Region that the job hasn't called.
-  const leftStopped = stoppedRegions(world).filter(
+  const leftStopped = stoppedOrOwingRegions(world).filter(
     (region) => !world.state(region)?.lease && calls.some((call) => call.region === region),
   )
   return hasReadAll && isAlone && leftStopped.length > 0
@@ -101,7 +101,7 @@ function isStoppedOrTakenOver(world: World, pid: number, result: CommandResult):
  * Returns the Regions that are marked as stopped, or wait for the family's `after-change`. It leaves
  * out the lost ones, as a job does.
  */
-function stoppedRegions(world: World): string[] {
+function stoppedOrOwingRegions(world: World): string[] {
   const { regions, hooks } = world.settings
   const outages = regions.flatMap((region) => world.state(region)?.outages ?? [])
   const lost = outages.flatMap(({ lost, ended }) => (ended === null ? lost : []))

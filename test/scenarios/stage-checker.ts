@@ -37,7 +37,7 @@ export class StageChecker {
   /** Whether a Region had published no password when its lease was last taken. */
   readonly #hadPublishedNothing = new Map<string, boolean>()
   /** When each Region that is stopped or owes `after-change` was marked as that, by any run. */
-  readonly #stoppedAt = new Map<string, number>()
+  readonly #owingSince = new Map<string, number>()
   /** The stage that each run has begun last, and when. */
   readonly #stages = new Map<
     StartedCommand,
@@ -86,7 +86,7 @@ export class StageChecker {
     // Exception "failover-waits": a Region starts to refuse while its inactive user is being
     // changed.
     const isHarmed = settings.regions.some(
-      (region) => this.facts.isExcused(region) && !this.#stoppedAt.has(region),
+      (region) => this.facts.isExcused(region) && !this.#owingSince.has(region),
     )
     if (troubledRuns.length <= 1 && !wasTakenOver && !isHarmed)
       this.fail(
@@ -113,10 +113,10 @@ export class StageChecker {
       this.#requireAllowed(region, run)
       if (before?.changing?.owesAfterChange) this.#requireReasonToStop(region, run, after)
     }
-    if (!after.changing?.owesAfterChange) this.#stoppedAt.delete(region)
-    else if (!this.#stoppedAt.has(region)) {
+    if (!after.changing?.owesAfterChange) this.#owingSince.delete(region)
+    else if (!this.#owingSince.has(region)) {
       this.#requireOneStage(region, run)
-      this.#stoppedAt.set(region, this.world.time.now())
+      this.#owingSince.set(region, this.world.time.now())
     }
   }
 
@@ -130,7 +130,7 @@ export class StageChecker {
   #requireOneStage(region: string, { command, process: { pid } }: StartedCommand): void {
     // A returning Region can start only once the keys of all others can be listed.
     if (command === 'failover' || (command === 'failback' && !this.#works(region))) return
-    const stoppedByRun = [...this.#stoppedAt.keys()].filter(
+    const stoppedByRun = [...this.#owingSince.keys()].filter(
       (name) => this.facts.writerOf(name) === pid,
     )
     const outsideStage = stoppedByRun.find((name) => this.#stageOf(name) !== this.#stageOf(region))
@@ -164,7 +164,7 @@ export class StageChecker {
     const { calls, cloud } = this.world
     if (run.skip.includes(region)) return true
     if (run.command !== 'failback' && this.failovers.lostFor(run).includes(region)) return true
-    if ((this.#stoppedAt.get(region) ?? Infinity) < run.startedAt - MAX_READ_LAG_MS) return true
+    if ((this.#owingSince.get(region) ?? Infinity) < run.startedAt - MAX_READ_LAG_MS) return true
     // Exception "lost-unnoticed": a run looks at the other Regions only before each stage.
     const { stage = 1, at = 0 } = this.#stages.get(run) ?? {}
     const answers = calls.matching({ pid: run.process.pid, region, outcome: 'done' })

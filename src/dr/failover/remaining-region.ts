@@ -15,7 +15,7 @@ import type { FamilyContext } from '../../family/context/family.js'
 import { countKeys } from '../../family/keys/compare-keys.js'
 import { deliverPasswordStep } from '../../family/next-step/delivery.js'
 import type { Condition } from '../../family/regions/condition.js'
-import { CONDITIONS, owesAfterChange } from '../../family/regions/condition.js'
+import { CONDITIONS, owesAfterChange, owesConfiguredHook } from '../../family/regions/condition.js'
 import { startedClusters } from '../../family/regions/targets.js'
 import { type Finding, sortBySeverity } from '../../family/results/findings.js'
 import { isPending } from '../../family/state/history.js'
@@ -83,7 +83,8 @@ export function summarizeRegion(
     region: health.name,
     condition,
     owesAfterChange:
-      owesAfterChange(health) && Boolean(health.family.settings.hooks['after-change']),
+      health.region !== null &&
+      owesConfiguredHook(health.family.settings, health.region.state.document),
     works: CONDITIONS[condition].works,
     workedAt: health.workedAt,
     started,

@@ -9,7 +9,7 @@ import { Skip } from '../../core/model/skip.js'
 import type { UserListing } from '../../hsm/api/hsm-client.js'
 import { canLogIn, mayTryLogin } from '../../hsm/users/listed-users.js'
 import type { FamilySettings } from '../settings/settings.js'
-import { countsAsStopped, isAfterChangeOwed } from '../state/document.js'
+import { countsAsStopped, isAfterChangeOwed, type RegionState } from '../state/document.js'
 import { wasRefused } from '../state/refusals.js'
 import { publishedCredentials, type Region } from './region.js'
 
@@ -98,6 +98,14 @@ export function isStopped({ region }: { readonly region: Region }): boolean {
  */
 export function owesAfterChange({ region }: { readonly region: Region | null }): boolean {
   return region !== null && isAfterChangeOwed(region.state.document)
+}
+
+/**
+ * Tells whether a state owes `after-change`, and the family has that hook. Screens ask this, since a
+ * family without the hook also has the mark while its secrets are being written.
+ */
+export function owesConfiguredHook({ hooks }: FamilySettings, state: RegionState): boolean {
+  return isAfterChangeOwed(state) && hooks['after-change'] !== undefined
 }
 
 /** Tells whether any HSM is known to refuse a published password. */

@@ -13,7 +13,6 @@ import type { UnfinishedChangeKind } from '../state/document.js'
 import {
   countsAsStopped,
   type Generation,
-  isAfterChangeOwed,
   type RegionState,
   userRecord,
 } from '../state/document.js'
@@ -29,7 +28,7 @@ import {
 import { killedLease, liveLease } from '../state/lease.js'
 import { refusalAppliesTo } from '../state/refusals.js'
 import type { Condition, ObservationsByRegion } from './condition.js'
-import { conditionOf } from './condition.js'
+import { conditionOf, owesConfiguredHook } from './condition.js'
 import { attributionOf, type HistoryEntry, historyEntries } from './history-entries.js'
 import {
   desiredPasswordName,
@@ -279,7 +278,7 @@ export function regionStatus(
     error: null,
     published: describePublished(settings, region, history),
     stopped: countsAsStopped(document),
-    owesAfterChange: isAfterChangeOwed(document) && settings.hooks['after-change'] !== undefined,
+    owesAfterChange: owesConfiguredHook(settings, document),
     pausedBy: document.changing?.error?.toString() ?? null,
     inUse: leaseStatus(liveLease(document, clock.now())),
     killed: leaseStatus(killedLease(document, clock.now())),

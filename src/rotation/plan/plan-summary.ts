@@ -3,7 +3,7 @@ import { groupBy } from '../../core/collections.js'
 import type { RegionName } from '../../core/ids.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import { formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
-import { isStopped, owesAfterChange } from '../../family/regions/condition.js'
+import { isStopped, owesConfiguredHook } from '../../family/regions/condition.js'
 import {
   desiredPasswordName,
   historyOf,
@@ -189,7 +189,7 @@ function summarizeStageRegion(plan: Plan, regionPlan: RegionPlan): StageRegion {
 function awaitsHook(plan: Plan, regionPlan: RegionPlan): boolean {
   const { settings } = plan.family
   const { region, plannedCredentials } = regionPlan
-  if (!owesAfterChange(regionPlan) || !settings.hooks['after-change']) return false
+  if (!owesConfiguredHook(settings, region.state.document)) return false
   if (!isStopped(regionPlan)) return !stopsApplications(plan, regionPlan)
   const hasHookFailed = String(region.state.document.changing?.error) === 'HOOK_FAILED'
   const published = publishedCredentials(settings, region)
