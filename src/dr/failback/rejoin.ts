@@ -108,8 +108,11 @@ export class FailbackRejoin implements RejoinHandler {
     if (error) throw error
     const coldFindings = this.#findingsForColdRegions(remaining)
     const userFindings: Finding[] = []
-    for (const snapshot of plan?.listings.length ? [] : returning)
-      userFindings.push(...(await checkAlternatingUsers(run, snapshot)))
+    const hasComparedKeys = Boolean(plan?.listings.length)
+    if (!hasComparedKeys) {
+      for (const snapshot of returning)
+        userFindings.push(...(await checkAlternatingUsers(run, snapshot)))
+    }
     const clusterFindings = await settleAll(
       returning.map(({ region }) => checkReturningClusters(run.family, region)),
     )
