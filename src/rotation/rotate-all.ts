@@ -52,14 +52,8 @@ interface Hold {
 /** The families that hold the others back. */
 type Holds = Map<FamilyContext, Hold>
 
-/**
- * Finds out what a family needs when its turn comes, without changing it. It returns a function
- * that makes the change, or the family's result if there is no change to make.
- */
-type PrepareTurn = (
-  family: FamilyContext,
-  skip: Skip,
-) => Promise<FamilyResult | (() => Promise<FamilyResult>)>
+/** What a command does for one family when its turn comes. */
+type TakeTurn = (family: FamilyContext, skip: Skip) => Promise<FamilyResult>
 
 const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', 'lost']
 
@@ -82,11 +76,16 @@ export async function rotateAll(
     )
   return changeInTurn(families, holds, { ...request, due }, async (family, skip) => {
     const { name, everyMs } = family.settings
-    if (!due) return () => runChange(family, rotationKind(), { ...request, skip })
+    if (!due) {
+      const heldBack = await resultIfHeldBack(family, skip, holds)
+      return heldBack ?? runChange(family, rotationKind(), { ...request, skip })
+    }
     if (!everyMs)
       return { ...unchangedResult(name, 'unscheduled'), reason: 'its settings have no "every"' }
     const change = await findDueChange(family)
-    return 'outcome' in change ? change : () => runDueChange(change, request)
+    if ('outcome' in change) return change
+    const heldBack = await resultIfHeldBack(family, skip, holds)
+    return heldBack ?? runDueChange(change, request)
   })
 }
 
@@ -118,34 +117,30 @@ async function changeBatch(
   const batch = await planBatch(families, planFamily)
   for (const { io } of families.opened) throwIfInterrupted(io.signal)
   const isConfirmed = await confirmBatch(batch, request)
-  return changeInTurn(families, await readHolds(families), request, async (family) => {
-    async function applyPlan(): Promise<FamilyResult> {
-      const result = await replanAndApply(batch, family, isConfirmed)
-      const reason = 'there is nothing to do'
-      return result ?? { ...unchangedResult(family.settings.name, 'up-to-date'), reason }
-    }
-
+  const holds = await readHolds(families)
+  return changeInTurn(families, holds, request, async (family, skip) => {
     // Without a confirmed plan, `replanAndApply` only reports, so there is nothing to hold back.
-    return isConfirmed && hasUsablePlan(batch, family) ? applyPlan : applyPlan()
+    if (isConfirmed && hasUsablePlan(batch, family)) {
+      const heldBack = await resultIfHeldBack(family, skip, holds)
+      if (heldBack) return heldBack
+    }
+    const result = await replanAndApply(batch, family, isConfirmed)
+    const reason = 'there is nothing to do'
+    return result ?? { ...unchangedResult(family.settings.name, 'up-to-date'), reason }
   })
 }
 
 /**
  * Gives each family its turn, and keeps `holds` up to date. The families that hold the others back
  * come first, so that the others can follow in the same run once those work again.
+ * @param takeTurn must ask `resultIfHeldBack` before it changes anything
  */
 async function changeInTurn(
   families: Families,
   holds: Holds,
   { due, onEnd }: RotateAllRequest,
-  prepareTurn: PrepareTurn,
+  takeTurn: TakeTurn,
 ): Promise<FamilyResult[]> {
-  async function takeTurn(family: FamilyContext, skip: Skip): Promise<FamilyResult> {
-    const change = await prepareTurn(family, skip)
-    if (typeof change !== 'function') return change
-    return (await resultIfHeldBack(family, skip, holds)) ?? change()
-  }
-
   async function updateHold(family: FamilyContext, skip: Skip, result: FamilyResult) {
     if (result.changed) {
       const reason = reasonToHoldAfter(result)
