@@ -148,12 +148,16 @@ function settingsFindings({ family, request, checked }: FamilyFailover): Finding
  * which has the error's own remedy, and with `--all` may be another family's.
  */
 function notesOnBlockedRepair({ checked }: FamilyFailover, error: LockstepError | null): Finding[] {
-  if (error === null || error.code === 'INTERRUPTED' || checked.filter(needsRepair).length < 2)
-    return []
+  const broken = checked.filter(needsRepair).map(({ name }) => name)
+  if (error === null || error.code === 'INTERRUPTED' || broken.length < 2) return []
+  // An error has no field for its Region, but its headline usually says where it happened.
+  const named = broken.filter((name) => error.text.headline.includes(name))
   const notes = new Findings(null)
   notes.note(
     'FAILED_OVER',
-    'If one Region is in the way, add --skip with its name to repair the others',
+    named.length === 1
+      ? `To repair the other Regions first, add --skip ${named[0]}`
+      : 'If one Region is in the way, add --skip with its name to repair the others',
   )
   return notes.all
 }

@@ -69,7 +69,9 @@ describe.each([
     world.hsms.lock(USER)
     block(world)
     for (let run = 0; run < 2; run++)
-      expect(textOf(screenOfFailover(await failOverFromSource(world)))).toContain('--skip')
+      expect(textOf(screenOfFailover(await failOverFromSource(world)))).toContain(
+        `add --skip ${AP}`,
+      )
     await failOverFromSource(world, { skip: skipping(AP) })
     expect(world.applicationsWork(EU)).toBe(true)
   })
