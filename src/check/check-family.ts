@@ -27,6 +27,7 @@ import type { FamilyContext } from '../family/context/family.js'
 import { compareKeys, countKeys } from '../family/keys/compare-keys.js'
 import { reportKeyGaps } from '../family/keys/key-findings.js'
 import { nextStep } from '../family/next-step/next-step.js'
+import { widenFailovers } from '../family/next-step/widen-failovers.js'
 import type { Condition } from '../family/regions/condition.js'
 import { CONDITIONS, isStopped } from '../family/regions/condition.js'
 import type { HistoryEntry } from '../family/regions/history-entries.js'
@@ -159,10 +160,11 @@ export async function checkFamilies(
   const outcomes = await (options.adminLogin
     ? families.changeEach(check)
     : families.readEach(check))
-  return outcomes.map(({ family, result }) => {
+  const results = outcomes.map(({ family, result }) => {
     if (hasCode(result, 'INTERRUPTED')) throw result
     return result instanceof LockstepError ? uncheckedFamily(family, result) : result
   })
+  return widenFailovers(families.opened, results)
 }
 
 /**

@@ -1,18 +1,14 @@
 import { hasCode, LockstepError } from '../core/errors/errors.js'
-import type { RegionName } from '../core/ids.js'
 import { rerunStep } from '../core/io/io.js'
 import { formatCluster } from '../core/model/cluster.js'
-import type { Step } from '../core/steps/step.js'
 import { tryOrNull } from '../core/try-or-null.js'
 import type { FailoverRequest } from '../dr/failover/family-failover.js'
 import type { StartPlan } from '../dr/failover/start-plan.js'
 import type { IncidentRecord } from '../dr/record/record-schema.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
-import { readFamily } from '../family/regions/read-family.js'
 import type { CommandResult, FailedResult } from '../family/results/command-result.js'
 import type { AdminPasswordFlag } from '../family/settings/password-source.js'
-import { asksForPassphrase } from '../family/settings/settings.js'
 import type { SettingsFile } from '../family/settings/settings-file.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/model/change.js'
 import { FamilyCommand } from './family-command.js'
@@ -75,7 +71,10 @@ export abstract class ChangeCommand extends FamilyCommand {
         'USAGE',
         'the settings have several families',
         `Name one of these: ${file.names.join(', ')}.`,
-      ).appendRemedy(await this.#stepToTakeAll(lost))
+      ).appendRemedy(
+        // The families haven't been read, and one `--lost` may not fit them all.
+        lost?.length ? null : rerunStep(this.io, 'Or take them all', { all: true }),
+      )
     const incidentFlags = this.#recorder ? { all, reason, out } : undefined
     const families = await this.openFamilies(
       all ? file.names : [file.family(name).name],
@@ -87,19 +86,6 @@ export abstract class ChangeCommand extends FamilyCommand {
     )
     await this.#recorder?.follow(families)
     return families
-  }
-
-  /** Suggests this command with `--all`, unless its `--lost` wouldn't fit every family. */
-  async #stepToTakeAll(lost: readonly RegionName[] = []): Promise<Step | null> {
-    if (lost.length > 0) {
-      const families = await this.openFamilies([], undefined, lost)
-      await families.readEach(async (family, skip) => {
-        // Nobody expects to be asked for a passphrase before a usage error.
-        if (!asksForPassphrase(family.settings)) await readFamily(family, skip)
-      })
-      if (families.lostRegions.differ()) return null
-    }
-    return rerunStep(this.io, 'Or take them all', { all: true })
   }
 
   /** Opens the families to change, and turns the shared flags into a request. */

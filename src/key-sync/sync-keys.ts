@@ -34,6 +34,7 @@ import {
 } from '../family/keys/key-findings.js'
 import { userNamesOf } from '../family/keys/keys.js'
 import { nextStep } from '../family/next-step/next-step.js'
+import { widenFailovers } from '../family/next-step/widen-failovers.js'
 import { readFamily } from '../family/regions/read-family.js'
 import { type RegionsByName, readableRegions } from '../family/regions/region.js'
 import type { CommandResult, Outcome } from '../family/results/command-result.js'
@@ -168,9 +169,10 @@ export async function syncKeys(
       const plan = plansWithWork.find((candidate) => candidate.family === family)
       if (plan) results.set(plan, await applyKeySync(plan))
     })
-  return planResults
+  const familyResults = planResults
     .map(toCommandResult)
     .map((plan) => (plan instanceof FailedResult ? plan : (results.get(plan) as KeySyncResult)))
+  return widenFailovers(families.opened, familyResults)
 }
 
 /** Tells whether a listing has confirmed a copy or a share. */

@@ -14,6 +14,7 @@ import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { asResumeOfAll } from '../family/next-step/several-families.js'
+import { widenFailovers } from '../family/next-step/widen-failovers.js'
 import { readFamily } from '../family/regions/read-family.js'
 import { readableRegions } from '../family/regions/region.js'
 import { computeStatus, type RegionStatus } from '../family/regions/status.js'
@@ -163,11 +164,12 @@ async function changeInTurn(
     if (result.next || result instanceof FailedResult) return result
     return { ...result, next: holds.get(family)?.next ?? null }
   })
-  return outcomes.map(({ family, result }) =>
+  const results = outcomes.map(({ family, result }) =>
     result instanceof LockstepError && result.code === 'INTERRUPTED'
       ? unreachedResult(family, holds)
       : toCommandResult({ family, result }),
   )
+  return widenFailovers(families.opened, results)
 }
 
 /** Returns the result of a family whose turn never came, because a signal has ended the run. */

@@ -12,6 +12,7 @@ import type { Step } from '../core/steps/step.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'
+import { widenFailovers } from '../family/next-step/widen-failovers.js'
 import { readFamily } from '../family/regions/read-family.js'
 import type { Status } from '../family/regions/status.js'
 import { computeStatus } from '../family/regions/status.js'
@@ -47,7 +48,12 @@ export async function readStatusReport(families: Families): Promise<StatusReport
   const errors = outcomes.flatMap(({ result }) => (result instanceof LockstepError ? result : []))
   const interruption = errors.find((error) => hasCode(error, 'INTERRUPTED'))
   if (interruption || statuses.length === 0) throw interruption ?? errors[0]
-  return { readAt: new Date().toISOString(), simulated, families: statuses, errors }
+  return {
+    readAt: new Date().toISOString(),
+    simulated,
+    families: widenFailovers(families.opened, statuses),
+    errors,
+  }
 }
 
 /**

@@ -199,7 +199,7 @@ describe('jobs and notifications', () => {
 })
 
 describe('disaster recovery', () => {
-  test('a failover without a name offers --all only while the families have lost the same', async () => {
+  test('a failover without a name offers --all only if it has no --lost', async () => {
     const file = join(fleet.dir, 'two.yaml')
     const cards = `  cards:
     source: us-east-1/cluster-aaaaaaaaaaa
@@ -208,8 +208,7 @@ describe('disaster recovery', () => {
     state: secretsmanager:hsm-admin/payments/state
 `
     await writeFile(file, SETTINGS + cards)
-    expect((await run('dr:failover --lost us-east-1 --file', file)).stderr).toContain('--all')
-    await run('dr:failover payments --lost us-east-1 --file', file)
+    expect((await run('dr:failover --file', file)).stderr).toContain('--all')
     const { stderr } = await run('dr:failover --lost us-east-1 --file', file)
     expect(stderr).toContain('several families')
     expect(stderr).not.toContain('--all')

@@ -2,12 +2,14 @@ import { ChangeCommand } from '../../cli/change-command.js'
 import { drFlags, familyArg, regionFlag } from '../../cli/flags.js'
 import { Marked } from '../../cli/render/blocks.js'
 import { failoverView, verdictOnRemaining } from '../../cli/views/failover.js'
+import type { RegionName } from '../../core/ids.js'
 import type { RerunResult } from '../../core/io/io.js'
 import type { FlagValues } from '../../core/steps/command.js'
 import { failOver } from '../../dr/failover/failover.js'
 import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
 import type { IncidentRecord } from '../../dr/record/record-schema.js'
-import type { LostRegionTracker } from '../../family/context/lost-regions.js'
+import type { FamilyContext } from '../../family/context/family.js'
+import { haveLostDifferentRegions } from '../../family/next-step/widen-failovers.js'
 
 /**
  * Runs `lockstep dr failover`. It prints each running Region's verdict as soon as that is known,
@@ -42,15 +44,17 @@ export default class DrFailover extends ChangeCommand {
   protected override readonly unchangedText =
     'No HSM has changed, but a recorded failover stays until you fail back.'
 
-  /** Set if this run has both `--all` and `--lost`. */
-  #lostRegions: LostRegionTracker | undefined
+  #families: readonly FamilyContext[] = []
+  /** The Regions of `--lost`. */
+  #lost: readonly RegionName[] = []
 
   async run(): Promise<IncidentRecord | undefined> {
     const { args, flags } = await this.parse(DrFailover)
     const { lost = [], start = [], all, verbose } = flags
     const recorder = await this.startRecording('failover', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
-    if (all && lost.length > 0) this.#lostRegions = families.lostRegions
+    this.#families = families.opened
+    this.#lost = lost
     const onRegion = (region: RemainingRegion, family: string) => {
       const { tone, text } = verdictOnRemaining(region)
       if (region.condition !== 'cold') this.io.note(new Marked(tone, `${family}: ${text}`))
@@ -71,7 +75,10 @@ export default class DrFailover extends ChangeCommand {
   /** Returns this run's own command, unless it has one `--lost` for families that need several. */
   protected override rerun(added: FlagValues = {}): RerunResult {
     const rerun = super.rerun(added)
-    const isUnsafe = rerun.type === 'command' && this.#lostRegions?.differ()
+    const isUnsafe =
+      rerun.type === 'command' &&
+      this.#lost.length > 0 &&
+      haveLostDifferentRegions(this.#families, () => this.#lost)
     return isUnsafe ? { type: 'unsafe-to-suggest' } : rerun
   }
 }

@@ -221,10 +221,14 @@ export class LockstepError extends Error {
 
   /** Returns a copy of this error, of the same class, whose remedy goes on with this step. */
   appendRemedy(step: string | Step | null): this {
-    if (step === null) return this
+    return step === null ? this : this.withRemedy(joinSteps(this.remedy, sanitizeStep(step)))
+  }
+
+  /** Returns a copy of this error, of the same class, with another remedy that is sanitized already. */
+  withRemedy(remedy: Step | null): this {
     const copy = new LockstepError(this.code, this.text, null, this.cause)
     Object.setPrototypeOf(copy, Object.getPrototypeOf(this))
-    return Object.assign(copy, this, { remedy: joinSteps(this.remedy, sanitizeStep(step)) })
+    return Object.assign(copy, this, { remedy })
   }
 
   /** Returns the error as `--json` prints it, without its cause and its stack. */

@@ -71,36 +71,19 @@ const ACCEPTED_GLOBAL_FLAGS: { readonly [Name in CommandName]?: readonly GlobalF
 /** One of lockstep's own commands. To build one for a family, use `FamilyContext.command`. */
 export class LockstepCommand<Name extends CommandName = CommandName> {
   readonly flags: FlagValues
-  readonly #findReplacement: (() => LockstepCommand | null) | undefined
 
-  /**
-   * @param args the words after the command's name, such as the family
-   * @param findReplacement returns the command to print instead of this one, if the run has learned
-   *   since that this one would do harm
-   */
+  /** @param args the words after the command's name, such as the family */
   constructor(
     readonly name: Name,
     flags: FlagsOf<NoInfer<Name>> = {},
     readonly args: readonly string[] = [],
-    findReplacement?: () => LockstepCommand | null,
   ) {
     this.flags = flags
-    this.#findReplacement = findReplacement
-  }
-
-  /** Returns the command to print, which is this one unless it has a replacement by now. */
-  resolve(): LockstepCommand {
-    return this.#findReplacement?.() ?? this
   }
 
   /** Returns a copy with more flags, which replace any of the same name. */
   withFlags(flags: FlagsOf<Name>): LockstepCommand<Name> {
-    return new LockstepCommand(
-      this.name,
-      { ...this.flags, ...flags },
-      this.args,
-      () => this.#findReplacement?.()?.withFlags(flags) ?? null,
-    )
+    return new LockstepCommand(this.name, { ...this.flags, ...flags }, this.args)
   }
 }
 
@@ -134,7 +117,7 @@ export function isCommand(value: unknown): value is AnyCommand {
  */
 export function formatCommand(command: AnyCommand, globalFlags: GlobalFlags): string {
   if (command instanceof ExternalCommand) return command.text
-  const { name, args, flags } = command.resolve()
+  const { name, args, flags } = command
   const added = Object.entries(globalFlags).filter(
     ([flag]) =>
       !flags[flag] && (ACCEPTED_GLOBAL_FLAGS[name]?.some((accepted) => accepted === flag) ?? true),

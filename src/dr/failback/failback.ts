@@ -17,6 +17,7 @@ import type { Skip } from '../../core/model/skip.js'
 import type { Families } from '../../family/context/families.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import type { FailbackAction } from '../../family/next-step/advice.js'
+import { widenFailovers } from '../../family/next-step/widen-failovers.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { readRegionsWaitingForLost } from '../../family/regions/read-family.js'
 import { lostRegions, outageOf, readableRegions } from '../../family/regions/region.js'
@@ -87,7 +88,7 @@ export async function failBack(
     const { keys, findings } = await previewKeys(failbackPlan.plan, request)
     return { ...result, keys, findings: [...result.findings, ...findings] }
   })
-  return outcomes.map(toCommandResult)
+  return widenFailovers(families.opened, outcomes.map(toCommandResult))
 }
 
 /** Plans one family's failback, or returns null if the family isn't failed over. */

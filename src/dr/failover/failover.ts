@@ -6,6 +6,7 @@ import { LockstepError, settleAll, withoutErrors } from '../../core/errors/error
 import type { Skip } from '../../core/model/skip.js'
 import type { Families } from '../../family/context/families.js'
 import type { FamilyContext } from '../../family/context/family.js'
+import { widenFailovers } from '../../family/next-step/widen-failovers.js'
 import { readFamily } from '../../family/regions/read-family.js'
 import { FailedResult, toCommandResult } from '../../family/results/command-result.js'
 import { planBatch } from '../../rotation/batch-plan.js'
@@ -61,9 +62,10 @@ export async function failOver(
   // Listing the backups can take long, so it comes after the logins and the repairs.
   await settleAll(runs.map((run) => run.summarize()))
   const toStart = [...new Set(runs.flatMap((run) => findRegionToStart(run) ?? []))]
-  return outcomes
+  const results = outcomes
     .map(toCommandResult)
     .map((run) => (run instanceof FailedResult ? run : concludeFailover(run, toStart)))
+  return widenFailovers(families.opened, results)
 }
 
 /**

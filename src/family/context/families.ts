@@ -12,13 +12,6 @@ import { haveCommonCluster } from '../settings/settings.js'
 import { requireKnownHsms, requireKnownRegions } from '../settings/skip.js'
 import { AdminLoginCache } from './admin-passwords.js'
 import type { FamilyContext } from './family.js'
-import { LostRegionTracker } from './lost-regions.js'
-
-/** What all families of one command have in common. */
-interface SharedOptions {
-  readonly adminLoginCache: AdminLoginCache
-  readonly lostRegions: LostRegionTracker
-}
 
 /** What a command does for one family. `skip` has only that family's Regions and HSMs. */
 type Work<Result> = (family: FamilyContext, skip: Skip) => Promise<Result>
@@ -51,10 +44,10 @@ export class Families {
    */
   static async open(
     names: readonly string[],
-    open: (name: string, shared: SharedOptions) => Promise<FamilyContext>,
+    open: (name: string, shared: { adminLoginCache: AdminLoginCache }) => Promise<FamilyContext>,
     skip = Skip.NOTHING,
   ): Promise<Families> {
-    const shared = { adminLoginCache: new AdminLoginCache(), lostRegions: new LostRegionTracker() }
+    const shared = { adminLoginCache: new AdminLoginCache() }
     const opened: FamilyContext[] = []
     const invalidFamilies: FamilyOutcome<never>[] = []
     for (const family of names) {
@@ -63,7 +56,6 @@ export class Families {
       else opened.push(result)
     }
     if (opened.length === 0) throw invalidFamilies[0]?.result
-    for (const family of opened) shared.lostRegions.add(family)
 
     const selections = await settleAll(opened.map((family) => narrowSkip(skip, family)))
     requireKnownRegions(
@@ -74,12 +66,11 @@ export class Families {
       skip,
       selections.flatMap((selection) => selection.skip.hsms),
     )
-    return new Families(names, shared.lostRegions, selections, invalidFamilies)
+    return new Families(names, selections, invalidFamilies)
   }
 
   private constructor(
     readonly names: readonly string[],
-    readonly lostRegions: LostRegionTracker,
     private readonly selections: readonly FamilySelection[],
     /** The families whose settings have a mistake. */
     private readonly invalidFamilies: readonly FamilyOutcome<never>[],

@@ -40,7 +40,6 @@ import {
 } from '../settings/settings.js'
 import { AdminLoginCache, AdminPasswords } from './admin-passwords.js'
 import { FamilyHooks } from './hooks.js'
-import type { LostRegionTracker } from './lost-regions.js'
 import { FamilyStates } from './states.js'
 
 /** A family's connections to the outside world, which tests replace. */
@@ -74,8 +73,6 @@ export interface OpenFamilyOptions extends Partial<GlobalFlags> {
   readonly transcript?: Transcript | undefined
   /** The admins' passwords and logins, which all families of one command share. */
   readonly adminLoginCache?: AdminLoginCache
-  /** Which Regions the command's families have lost. They all share it. */
-  readonly lostRegions?: LostRegionTracker
   readonly services?: Partial<FamilyServices> | undefined
 }
 
@@ -253,7 +250,8 @@ export class FamilyContext {
 
   /**
    * Builds a command for this family, such as `lockstep check payments --retry`. A failover or
-   * failback gets this run's `--reason` and `--out`, so that it adds to the same record.
+   * failback gets this run's `--reason` and `--out`, so that it adds to the same record. For a
+   * failover, use `failoverCommand`, since `--all` isn't always safe there.
    */
   command<Name extends FamilyCommandName>(
     name: Name,
@@ -261,9 +259,6 @@ export class FamilyContext {
   ): LockstepCommand<Name> {
     const { reason, out } = (RECORDING_COMMANDS.includes(name) && this.options.incidentFlags) || {}
     const allFlags = { all: this.suggestsAll(name), ...flags, reason, out }
-    const { lostRegions } = this.options
-    if (name === 'dr failover' && allFlags.all && lostRegions)
-      return lostRegions.suggestFailover(this, allFlags) as LockstepCommand<Name>
     return new LockstepCommand(
       name,
       allFlags as FlagsOf<Name>,
@@ -273,7 +268,7 @@ export class FamilyContext {
 
   /**
    * Tells whether a suggested command has `--all` instead of the family's name. A caller of
-   * `command` can override that with `all: false`, and so can `LostRegionTracker`.
+   * `command` can override that with `all: false`.
    */
   suggestsAll(name: FamilyCommandName): boolean {
     const { incidentFlags, isWholeFile = false } = this.options

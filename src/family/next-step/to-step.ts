@@ -6,6 +6,7 @@ import type { Step } from '../../core/steps/step.js'
 import type { FamilyContext } from '../context/family.js'
 import type { Action, Advice, ChangeAction } from './advice.js'
 import { formatInstruction } from './instructions.js'
+import { failoverCommand } from './widen-failovers.js'
 
 /** Returns the step that puts this advice into words, or null if there is no advice. */
 export function toStep(advice: Advice, family: FamilyContext): Step
@@ -34,7 +35,7 @@ function toCommand(action: Action, family: FamilyContext): AnyCommand | undefine
     case 'keys sync':
       return family.command(action.type, { from: action.from, to: action.to, skip: action.skip })
     case 'dr failover':
-      return family.command(action.type, {
+      return failoverCommand(family, {
         lost: action.lost,
         start: action.start,
         skip: action.skip,

@@ -17,6 +17,17 @@ test('families that have lost the same Region get one failover, whatever a famil
   const { world, failoversOf } = await rotatedFamilies({ a: EVERYWHERE, b: [0, 1], c: [1, 2] })
   world.setLost(US)
   expect(await failoversOf(readStatusReport)).toEqual([`--all --lost ${US}`])
+  expect(await failoversOf(checkFamilies)).toEqual([`--all --lost ${US}`])
+})
+
+test('an unfinished failover is repeated for all families if they have lost the same', async () => {
+  const { world, open } = await rotatedFamilies({ a: EVERYWHERE, b: EVERYWHERE })
+  world.hsms.lock('a')
+  const [result] = await world.run(async (family) => {
+    const families = await open(family, ['a', 'b'], skipping(US), { isWholeFile: true })
+    return failOver(families, { lost: [US], all: true, confirm: decline })
+  })
+  expect(result?.next?.command).toMatchObject({ args: [], flags: { all: true, lost: [US] } })
 })
 
 test.each<[string, (families: Families) => Promise<unknown>]>([
@@ -74,5 +85,5 @@ async function rotatedFamilies(clustersOf: Record<string, number[]>) {
     const json = JSON.stringify(result, commandsAsText(NO_GLOBAL_FLAGS))
     return [...new Set(json.match(/(?<=lockstep dr failover )[^"]*/g))]
   }
-  return { world, lose, failoversOf }
+  return { world, open, lose, failoversOf }
 }
