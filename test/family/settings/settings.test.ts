@@ -43,7 +43,9 @@ describe("an entry of families with a setting's name", () => {
 
   test('takes before-change with it if it is an after-change that is ignored', () => {
     const text = `${BASE}    before-change: ./stop\n  after-change: ./start`
-    expect(parseSettings(text, 'file', { ignoresMisplaced: true }).family().hooks).toEqual({})
+    const family = parseSettings(text, 'file', { ignoresMisplaced: true }).family()
+    expect(family.hooks).toEqual({})
+    expect(family.hasMisplacedAfterChange).toBe(true)
   })
 
   test("isn't ignored if no family would be left", () => {

@@ -165,7 +165,7 @@ test("the remedy for a secret of another user doesn't advise writing to it", asy
   const world = new World()
   world.cloud.write(
     US,
-    world.settings.secret ?? '',
+    world.secretOf(USER),
     JSON.stringify({ username: 'production', password: 'TEST-other' }),
   )
   const { remedy } = await errorOf(world.change('rotate'))
