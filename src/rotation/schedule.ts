@@ -18,7 +18,12 @@ import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import type { ChangeRequest, ChangeResult } from './model/change.js'
 import type { ChangeKind } from './model/change-kind.js'
-import { confirmAndApply, planChange, resultWithoutChange } from './run-change.js'
+import {
+  confirmAndApply,
+  type PlannedChange,
+  planChange,
+  resultWithoutChange,
+} from './run-change.js'
 
 /** What a job may ask for. Only a person may take a running lease, or retry a refused password. */
 export type JobRequest = Pick<ChangeRequest, 'reason' | 'dryRun' | 'confirm'>
@@ -111,7 +116,7 @@ export async function findDueChange(family: FamilyContext): Promise<DueChange | 
 }
 
 /**
- * Plans a job's change and applies it, unless it would stop a Region while another may be down.
+ * Plans a job's change and applies it, unless the plan has a cost that only a person may accept.
  * @throws {LockstepError} as `runChange` does
  */
 export async function runDueChange(
@@ -120,13 +125,28 @@ export async function runDueChange(
 ): Promise<ChangeResult> {
   const request: ChangeRequest = { scheduledAttempt, reason, dryRun, confirm }
   const plan = await planChange(family, kind, request, allRegions)
-  if (plan.summary.risk === null) return confirmAndApply(plan)
+  const objection = findObjection(plan, next)
+  if (objection === null) return confirmAndApply(plan)
   await plan.sessions.close()
-  const { stops, down } = plan.summary.risk
+  return { ...resultWithoutChange(family, allRegions, 'blocked'), ...objection }
+}
+
+/** Returns why a job must not apply a plan, and what a person should do. Null if it may. */
+function findObjection(
+  { family, allRegions, summary: { risk, notes } }: PlannedChange,
+  next: Step | null,
+): Pick<ChangeResult, 'reason' | 'next'> | null {
+  if (risk) {
+    const reason = `it would stop the applications in ${formatList(risk.stops)} while ${formatList(risk.down)} may be down`
+    return { reason, next }
+  }
+  const missing = notes
+    .filter((note) => note.type === 'missing-user')
+    .find(({ action }) => action === 'create-risking-keys')
+  if (missing === undefined) return null
   return {
-    ...resultWithoutChange(family, allRegions, 'blocked'),
-    reason: `it would stop the applications in ${formatList(stops)} while ${formatList(down)} may be down`,
-    next,
+    reason: `a cluster has lost ${missing.user}, and only a repair can copy that user from a clone`,
+    next: nextStep(family, allRegions, Skip.NOTHING, { requiredChanges: [{ needs: 'repair' }] }),
   }
 }
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { Secret } from '../../../src/core/text/secret.js'
 import type { CommandResult } from '../../../src/family/results/command-result.js'
+import { rotateIfDue } from '../../../src/rotation/schedule.js'
 import { commandsIn } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
 import { B, EU, type Layout, US, USER } from '../../world/layout.js'
@@ -210,4 +211,16 @@ describe('with CloudHSM CLI, a repair that creates the user', () => {
     world.hsms.deleteUser(USER, EU)
     expect((await world.change('repair')).outcome).toBe('done')
   })
+})
+
+test('a job leaves a lost user to a repair, which can still copy it', async () => {
+  const everyMs = 86_400_000
+  const world = await rotatedWorld({ ...CMU, settings: { everyMs } })
+  await world.time.pass(everyMs)
+  world.applications.stop(EU)
+  world.hsms.deleteUser(USER, EU)
+  const job = await world.run((family) => rotateIfDue(family, { confirm: world.confirm }))
+  expect(job.outcome).toBe('blocked')
+  expect(commandsIn(job.next)).toEqual(['lockstep repair payments'])
+  expect(summarize(world, await world.change('repair'))).toEqual(COPIED)
 })
