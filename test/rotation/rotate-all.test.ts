@@ -3,6 +3,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamilies, checkFamily } from '../../src/check/check-family.js'
 import { changeView } from '../../src/cli/views/change-result.js'
+import { renderCheck } from '../../src/cli/views/check.js'
 import { renderResults, resultNotice } from '../../src/cli/views/command-result.js'
 import { renderStatus } from '../../src/cli/views/status.js'
 import { Secret } from '../../src/core/text/secret.js'
@@ -18,6 +19,7 @@ import { readStatus, readStatusReport } from '../../src/status/status-report.js'
 import { errorOf } from '../assertions/errors.js'
 import { commandsIn, expectScreen } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
+import { change } from '../world/changes.js'
 import { EU, type Layout, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 import { rotatedWorld } from '../world/world.js'
@@ -74,6 +76,22 @@ describe('a broken after-change', () => {
     )
     await world.time.pass(DAY)
     expect(outcomesOf(await run(JOB))).toEqual(['on-hold', 'blocked'])
+  })
+
+  test("doesn't make a check or a job advise rotating another family by hand", async () => {
+    const { world, run, open, breakHook } = await dueFamilies()
+    await world.run(async (family) => {
+      for (const other of (await open(family, ['c'])).opened) {
+        await change(other, 'rotate', { confirm: world.confirm })
+        await change(other, 'rollback', { confirm: world.confirm })
+      }
+    })
+    breakHook()
+    for (let night = 0; night < 4; night += 1) await run(JOB)
+    await world.time.pass(2 * DAY)
+    const families = await world.run(async (family) => checkFamilies(await open(family, NAMES)))
+    expect(commandsIn(renderCheck({ checkedAt: '', families }))[0]).toBe('lockstep rotate resume a')
+    expect(stepsOf(await run(JOB))[0]).toBe('lockstep rotate resume a')
   })
 
   test("reaches only one family of a person's rotation", async () => {

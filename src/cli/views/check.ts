@@ -167,9 +167,10 @@ export function reasonOf({ state, findings }: FamilyCheck): string {
   return state === 'ready' ? '' : (worst?.message.headline ?? '')
 }
 
-/** Sorts the ready families first, and those that aren't ready last. */
+/** Sorts the ready families first, then those that aren't, and last those with a stopped Region. */
 export function worstLast(families: readonly FamilyCheck[]): FamilyCheck[] {
-  return Object.keys(READINESS).flatMap((state) =>
-    families.filter((family) => family.state === state),
-  )
+  const states = Object.keys(READINESS)
+  const rankOf = ({ state, regions }: FamilyCheck) =>
+    regions.some(({ stopped }) => stopped) ? states.length : states.indexOf(state)
+  return families.toSorted((a, b) => rankOf(a) - rankOf(b))
 }

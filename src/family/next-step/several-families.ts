@@ -3,7 +3,7 @@
 // of an error. So this file only selects a step, and says which families it's for.
 
 import { isDeepStrictEqual } from 'node:util'
-import { LockstepCommand } from '../../core/steps/command.js'
+import { type CommandName, LockstepCommand } from '../../core/steps/command.js'
 import type { Step } from '../../core/steps/step.js'
 import { uncapitalize } from '../../core/text/format.js'
 
@@ -19,7 +19,7 @@ export interface FamilyStep {
  * @param families sorted as on the screen, with the most urgent last
  */
 export function mostUrgentStep(families: readonly FamilyStep[]): Step | null {
-  const { family, next: step } = families.findLast(({ next }) => next !== null) ?? {}
+  const { family, next: step } = mostUrgentFamily(families) ?? {}
   if (!family || !step) return null
   const resumeOfAll = asResumeOfAll(step)
   if (resumeOfAll && families.filter(({ next }) => asResumeOfAll(next)).length > 1)
@@ -41,6 +41,20 @@ export function asResumeOfAll(step: Step | null): Step | null {
     instruction: step.instruction,
     command: new LockstepCommand(name, { ...flags, all: true }),
   }
+}
+
+/**
+ * Returns the last family that has a step. But a new rotation waits for another family's resume or
+ * repair, since a hook that has stopped that family would stop this one too.
+ */
+function mostUrgentFamily(families: readonly FamilyStep[]): FamilyStep | undefined {
+  const last = families.findLast(({ next }) => next !== null)
+  if (last === undefined || !suggests(last, 'rotate start')) return last
+  return families.findLast((family) => suggests(family, 'rotate resume', 'repair')) ?? last
+}
+
+function suggests({ next }: FamilyStep, ...names: CommandName[]): boolean {
+  return next?.command instanceof LockstepCommand && names.includes(next.command.name)
 }
 
 /** Tells whether a step would seem to be for all of these families, although it isn't. */
