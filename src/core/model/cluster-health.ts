@@ -64,8 +64,9 @@ function describeState(name: string, { state, stateMessage }: Cluster | Hsm): Me
  */
 export function describeSingleHsm(cluster: Cluster): Message | null {
   if (activeHsms(cluster).length !== 1) return null
+  const count = cluster.hsms.length > 1 ? 'only one active HSM' : 'one HSM'
   return new Message(
-    `${formatCluster(cluster)} has one HSM, so by default applications can't use its keys`,
+    `${formatCluster(cluster)} has ${count}, so by default applications can't use its keys`,
     `Add a second HSM, or set disable_key_availability_check in the applications' client config.`,
   )
 }

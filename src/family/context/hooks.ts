@@ -30,7 +30,7 @@ export class HookFailure extends LockstepError {
     readonly tookMs: number,
     readonly hasTimedOut: boolean,
   ) {
-    const remedy = 'Its output may say why. Fix that first, since the hook will run again.'
+    const remedy = 'Fix the hook first, since it will run again. Its output may say what is wrong.'
     super('HOOK_FAILED', headline, remedy)
   }
 }

@@ -81,7 +81,7 @@ describe('after a failed rollout', () => {
     expect(offers).toEqual([true])
     expect(failover).toMatchObject({ outcome: 'paused', regions: [{ works: true }] })
     expect(runningUser(world, EU)).toBe(USER)
-    expectScreen('failover-owed-hook', screenOfFailover(failover))
+    expectScreen('failover-owed-hook.txt', screenOfFailover(failover))
   })
 
   test('a failover still repairs the Region if its user is locked', async () => {
