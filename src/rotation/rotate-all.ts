@@ -147,11 +147,11 @@ async function changeInTurn(
       const reason = reasonToHoldAfter(result)
       if (reason === null) holds.delete(family)
       else holds.set(family, { reason, next: result.next })
-    } else if (holds.has(family) || !('status' in result) || reasonToHold(result.status) !== null) {
-      // Another run may have stopped or mended the family since this one began.
+    } else if (!('status' in result) || reasonToHold(result.status) !== null) {
+      // Another run may have left the family stopped since this one began. A hold is never lifted
+      // here, because a read that fails looks the same as a family that works.
       const hold = await readHold(family, skip, due)
       if (hold) holds.set(family, hold)
-      else if ('status' in result) holds.delete(family)
     }
   }
 
@@ -192,10 +192,11 @@ async function resultIfHeldBack(
   requestedSkip: Skip,
   holds: Holds,
 ): Promise<ChangeResult | null> {
-  const [hold] = holds.values()
-  if (hold === undefined || holds.has(family)) return null
+  const [, hold] = [...holds].find(([other]) => other !== family) ?? []
+  if (hold === undefined) return null
   const { allRegions, skip } = await readFamily(family, requestedSkip)
   const result = resultWithoutChange(family, allRegions, 'blocked', skip)
+  // A family that is in trouble itself may go on, unless it has failed over to Regions that work.
   if (reasonToHold(result.status) !== null) return null
 
   // A command that names this family wouldn't wait for the others. So its only safe step is a

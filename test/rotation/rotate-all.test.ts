@@ -76,6 +76,10 @@ describe('a broken after-change', () => {
     )
     await world.time.pass(DAY)
     expect(outcomesOf(await run(JOB))).toEqual(['on-hold', 'blocked'])
+
+    // Once another family is stopped, the first must keep its only Region running.
+    await run(JOB, ['b'])
+    expect(outcomesOf(await run({ isInteractive: true }))[0]).toBe('blocked')
   })
 
   test("doesn't make a check or a job advise rotating another family by hand", async () => {
