@@ -73,7 +73,9 @@ export abstract class ChangeCommand extends FamilyCommand {
         `Name one of these: ${file.names.join(', ')}.`,
       ).appendRemedy(
         // The families haven't been read, and one `--lost` may not fit them all.
-        lost?.length ? null : rerunStep(this.io, 'Or take them all', { all: true }),
+        lost?.length
+          ? 'Or add --all instead, if all families have lost the same Regions.'
+          : rerunStep(this.io, 'Or take them all', { all: true }),
       )
     const incidentFlags = this.#recorder ? { all, reason, out } : undefined
     const families = await this.openFamilies(

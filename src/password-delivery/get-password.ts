@@ -225,7 +225,14 @@ async function checkAccount(family: FamilyContext, region: RegionName): Promise<
   const error = await catchExpected(requireOwnAccount(family, region))
   if (error === undefined) return
   if (!hasCode(error, 'AWS_UNREACHABLE', 'AWS_FAILED')) throw error
-  if (family.states.mayBeForeign(await family.states.read(region))) throw error
+  if (family.states.mayBeForeign(await family.states.read(region)))
+    throw new LockstepError(
+      error.code,
+      error.text.withDetails(
+        "The state records only other clusters, so its password may be another family's.",
+      ),
+      error.remedy,
+    )
   family.io.report({
     type: 'warning',
     message: error.text.withPrefix("Can't check that this password is for your clusters: "),

@@ -199,7 +199,7 @@ describe('jobs and notifications', () => {
 })
 
 describe('disaster recovery', () => {
-  test('a failover without a name offers --all only if it has no --lost', async () => {
+  test('a failover without a name prints a command with --all only if it has no --lost', async () => {
     const file = join(fleet.dir, 'two.yaml')
     const cards = `  cards:
     source: us-east-1/cluster-aaaaaaaaaaa
@@ -211,7 +211,8 @@ describe('disaster recovery', () => {
     expect((await run('dr:failover --file', file)).stderr).toContain('--all')
     const { stderr } = await run('dr:failover --lost us-east-1 --file', file)
     expect(stderr).toContain('several families')
-    expect(stderr).not.toContain('--all')
+    expect(stderr).toContain('add --all')
+    expect(stderr).not.toContain('lockstep dr failover')
   })
 
   const failover = 'dr:failover payments -y --lost us-east-1'

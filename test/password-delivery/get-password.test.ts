@@ -140,7 +140,7 @@ describe('password get', () => {
       jest.spyOn(family, 'listClusters').mockRejectedValue(error)
       return getPassword(family, {})
     })
-    expect(await errorOf(delivery)).toBe(error)
+    expect((await errorOf(delivery)).code).toBe('AWS_UNREACHABLE')
   })
 
   test("it fails if CloudHSM's API denies access, since the account may be wrong", async () => {

@@ -167,10 +167,17 @@ export function reasonOf({ state, findings }: FamilyCheck): string {
   return state === 'ready' ? '' : (worst?.message.headline ?? '')
 }
 
-/** Sorts the ready families first, then those that aren't, and last those with a stopped Region. */
+/**
+ * Sorts the ready families first, and then those that aren't. Last come those with a Region that is
+ * stopped, unless another run is still at work there.
+ */
 export function worstLast(families: readonly FamilyCheck[]): FamilyCheck[] {
   const states = Object.keys(READINESS)
-  const rankOf = ({ state, regions }: FamilyCheck) =>
-    regions.some(({ stopped }) => stopped) ? states.length : states.indexOf(state)
+  function rankOf({ state, regions, findings }: FamilyCheck): number {
+    const isInUse = findings.some(({ code }) => code === 'IN_USE')
+    return regions.some(({ stopped }) => stopped) && !isInUse
+      ? states.length
+      : states.indexOf(state)
+  }
   return families.toSorted((a, b) => rankOf(a) - rankOf(b))
 }

@@ -45,7 +45,7 @@ export function asResumeOfAll(step: Step | null): Step | null {
 
 /**
  * Returns the last family that has a step. But a new rotation waits for another family's resume or
- * repair, since a hook that has stopped that family would stop this one too.
+ * repair. A broken hook may be why that family needs one, and would stop this one too.
  */
 function mostUrgentFamily(families: readonly FamilyStep[]): FamilyStep | undefined {
   const last = families.findLast(({ next }) => next !== null)

@@ -325,7 +325,7 @@ async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<vo
   if (running.length === 0 || !isBlocked || !canStop) throw failure
 
   // The plan didn't expect to stop these applications, so it may not have checked the hooks.
-  await stage.family.hooks.requireFirstCommands()
+  if (!rulesOf(stage.kind).isEmergency) await stage.family.hooks.requireFirstCommands()
   await recordStop(stage, running).finally(() => enableRetriesIfWaiting(stage))
   await stopApplicationsAndCheckSessions(stage, running)
   await setPasswords(stage)
