@@ -77,12 +77,14 @@ export class FailbackRejoin implements RejoinHandler {
   /**
    * Copies the keys that a returning Region lacks, before `after-change` starts its applications.
    * If it lacks any, the other Regions get theirs now too, so that a person is asked only once.
+   * @returns the error of a copy to another Region, which `finish` tries again
    * @throws {LockstepError} if this Region still lacks keys, so that its applications stay stopped
    */
-  async beforeStart(run: RejoinContext, region: RegionName): Promise<void> {
+  async beforeStart(run: RejoinContext, region: RegionName): Promise<LockstepError | null> {
     const plan = await this.#planKeySync(run)
     if (plan && [...plan.missing, ...plan.unshared].some(({ to }) => to.region === region))
-      await this.#copyKeysOrThrow(plan, [region])
+      return (await this.#copyKeysOrThrow(plan, [region])).error
+    return null
   }
 
   /**

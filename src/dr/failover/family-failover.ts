@@ -103,9 +103,11 @@ export class FamilyFailover {
     const retry = isRecorded && !request.retry ? 'stored-once' : false
     const remaining = includedRegions(family.settings, skip)
     const records = recordOutage(family, isRecorded ? remaining : [], outage)
+    const writeErrors = new Map<RegionName, LockstepError | undefined>()
     const checked = await settleAll(
       remaining.map(async (name) => {
         const record = await records.get(name)
+        writeErrors.set(name, record?.stateError)
         const health = await checkRemainingRegion(family, name, { ...record, retry, skip })
         throwIfInterrupted(family.io.signal)
         request.onRegion?.(summarizeRegion(health), family.settings.name)
@@ -116,7 +118,7 @@ export class FamilyFailover {
     for (const message of describeNotFailedBack(checked))
       family.io.report({ type: 'warning', message })
     const outageWrites = (await Promise.all(records.values())).map(({ write }) => write)
-    const run = new FamilyFailover(family, skip, request, outageWrites, checked)
+    const run = new FamilyFailover(family, skip, request, outageWrites, writeErrors, checked)
     for (const health of checked.filter(({ name }) => run.regionsToStart.includes(name)))
       run.startPlans.push(...(await planStart(health, await run.#listBackups(health))))
     return run
@@ -128,6 +130,8 @@ export class FamilyFailover {
     readonly request: FailoverRequest,
     /** How the outage's write has ended in each Region. Empty in a dry run, or if none is lost. */
     readonly outageWrites: readonly OutageWrite[],
+    /** Why that write has failed in a Region, which then isn't offered, even after `--start`. */
+    private readonly writeErrors: ReadonlyMap<RegionName, LockstepError | undefined>,
     /** The last check of each remaining Region. */
     public checked: readonly TimedRegionHealth[],
   ) {
@@ -230,7 +234,12 @@ export class FamilyFailover {
     const latest = this.checked.map(async (before) => {
       if (signal.aborted || !outdated.includes(before)) return before
       const hasNewUser = this.#hasCreatedUserIn(before.name)
-      const after = await checkRemainingRegion(family, before.name, { skip, hasNewUser })
+      const stateError = this.writeErrors.get(before.name)
+      const after = await checkRemainingRegion(family, before.name, {
+        skip,
+        hasNewUser,
+        stateError,
+      })
       if (signal.aborted) return before
       if (request.start?.length && works(after) && !works(before))
         request.onRegion?.(summarizeRegion(after), family.settings.name)

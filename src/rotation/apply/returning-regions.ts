@@ -19,9 +19,11 @@ export async function prepareRejoinStart(stage: StageRun, goal: RegionGoal): Pro
   const { name } = goal.region
   if (!stage.family.settings.hooks['after-change'] || goal.clusters.length === 0) return
   if (!rejoin?.returning.includes(name)) return
-  await rejoin
+  const otherError = await rejoin
     .beforeStart(toRejoinContext(stage, goal), name)
     .catch((error) => discardLoginResultsAndRethrow(stage, error))
+  // Another Region may have stopped answering, so its earlier login no longer shows that it works.
+  if (otherError) stage.progress.lastLoginError.clear()
 }
 
 /**

@@ -89,7 +89,12 @@ async function prepareUndo(
   function readyAt({ region, credentials }: RegionGoal): number {
     return earliestSafeWriteAt(stage, region.state.document, credentials)
   }
-  return { goals: goals.toSorted((a, b) => readyAt(a) - readyAt(b)), errors }
+  const sorted = goals.toSorted((a, b) => readyAt(a) - readyAt(b))
+  // But a returning Region can start only once the keys of all others can be listed again.
+  const returning = sorted.filter(({ region }) =>
+    stage.kind.rejoin?.returning.includes(region.name),
+  )
+  return { goals: [...sorted.filter((goal) => !returning.includes(goal)), ...returning], errors }
 }
 
 /**

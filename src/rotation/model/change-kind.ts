@@ -1,6 +1,7 @@
 // What a kind of change, such as a rotation or a failover, has to decide. Each kind is one file in
 // kinds/ or dr/. The plan and `converge` ask the kind and its rules, and never which kind it is.
 
+import type { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
 import type { Step } from '../../core/steps/step.js'
@@ -114,8 +115,9 @@ export interface RejoinHandler {
   /**
    * Prepares a returning Region just before `after-change` starts its applications, also in an
    * undo.
+   * @returns an error that doesn't keep this Region from starting, or null
    */
-  beforeStart(run: RejoinContext, region: RegionName): Promise<void>
+  beforeStart(run: RejoinContext, region: RegionName): Promise<LockstepError | null>
   /**
    * Completes the Regions' return, and returns what is still wrong. It's called after the last
    * stage, while the run still has its leases.

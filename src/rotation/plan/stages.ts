@@ -1,7 +1,12 @@
 import { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { formatList } from '../../core/text/format.js'
-import { CONDITIONS, isRefusing, isStopped } from '../../family/regions/condition.js'
+import {
+  CONDITIONS,
+  isRefusing,
+  isStopped,
+  owesAfterChange,
+} from '../../family/regions/condition.js'
 import { publishedCredentials } from '../../family/regions/region.js'
 import { hasAllCredentials } from '../../family/secrets/credentials.js'
 import type { FamilySettings } from '../../family/settings/settings.js'
@@ -15,8 +20,9 @@ import { rulesOf } from '../model/change-rules.js'
 
 /**
  * Divides the Regions of a change into stages, which are groups that change together, and orders
- * the stages. Regions that are stopped already come first, and then those that are changing or
- * refuse their password. That way no working Region is stopped while a broken one waits.
+ * the stages. Regions that are stopped already come first, then those that owe `after-change`, and
+ * then those that are changing or refuse their password. That way no working Region is stopped
+ * while a broken one waits.
  *
  * A returning Region needs the keys of all others before it starts, and those can't be listed where
  * no login works. So a failback begins with the other Regions that are down, continues with the
@@ -54,7 +60,10 @@ export function stagesOf<T extends RegionWithUsers>(
   )
   return [
     regions.filter(isStopped),
-    ...usual.map((stage) => stage.filter(isUrgent)),
+    ...usual.map((stage) => stage.filter(owesAfterChange)),
+    ...usual.map((stage) =>
+      stage.filter((listedRegion) => isUrgent(listedRegion) && !owesAfterChange(listedRegion)),
+    ),
     ...usual.map((stage) => stage.filter((listedRegion) => !isUrgent(listedRegion))),
   ].filter((stage) => stage.length > 0)
 }

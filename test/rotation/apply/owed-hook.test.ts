@@ -5,7 +5,12 @@ import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../../src/check/check-family.js'
 import { rotateIfDue } from '../../../src/rotation/schedule.js'
 import { expectScreen } from '../../assertions/screens.js'
-import { failOverFromSource, MINUTE, screenOfFailover } from '../../dr/outage-steps.js'
+import {
+  failBackToSource,
+  failOverFromSource,
+  MINUTE,
+  screenOfFailover,
+} from '../../dr/outage-steps.js'
 import { TWO_REGIONS } from '../../world/each-call.js'
 import { ADMIN, EU, INACTIVE, type Layout, US, USER } from '../../world/layout.js'
 import { rotatedWorld, World } from '../../world/world.js'
@@ -82,6 +87,15 @@ describe('after a failed rollout', () => {
     expect(failover).toMatchObject({ outcome: 'paused', regions: [{ works: true }] })
     expect(runningUser(world, EU)).toBe(USER)
     expectScreen('failover-owed-hook.txt', screenOfFailover(failover))
+  })
+
+  test('a failback leaves the Region with the traffic alone', async () => {
+    const world = await afterFailedRollout()
+    world.calls.at({ name: 'after-change', region: EU }, 'deny', 'always')
+    await failOverFromSource(world)
+    world.calls.all.length = 0
+    expect(await failBackToSource(world)).toMatchObject({ outcome: 'partial', returned: [US] })
+    expect(world.calls.matching({ name: 'after-change' })).toEqual([])
   })
 
   test('a failover still repairs the Region if its user is locked', async () => {
