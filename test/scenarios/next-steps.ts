@@ -9,7 +9,7 @@ import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { again, stepText, textOf } from '../assertions/screens.js'
 import type { Claims, CommandLine } from './commands.js'
 import { actAsKeyOwner } from './key-owners.js'
-import { currentCredentials, isRefusalHidden, runOnce } from './recovery.js'
+import { currentCredentials, hasFailedToShare, isRefusalHidden, runOnce } from './recovery.js'
 import type { Scenario } from './scenario.js'
 
 /**
@@ -144,6 +144,8 @@ function isFutile(scenario: Scenario, line: CommandLine, last: CommandLine): boo
     const isAskedAgain = scenario.runs.slice(-4).some(({ command }) => command === 'rotate')
     return isAskedAgain && run !== undefined && scenario.checker.failovers.lostFor(run).length > 1
   }
+  // Exception "hidden-owner": not even the owner can share a key on an HSM that refuses it.
+  if (line.command === 'failback' && hasFailedToShare(scenario)) return isRefusalHidden(scenario)
   if (line.command !== 'failover' || last.command !== 'failover') return false
   // The screen says to create a cluster first, which the world can't do.
   const { backupRegions } = scenario.world.settings

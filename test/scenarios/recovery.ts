@@ -56,6 +56,11 @@ async function failBack(scenario: Scenario): Promise<void> {
     await runWithRemedies(scenario, line)
   }
   if (scenario.runs.at(-1)?.command === 'rotate') await runWithRemedies(scenario, line)
+  // Exception "hidden-owner", as for the last repair.
+  if (checker.failovers.hasOpenOutage && isRefusalHidden(scenario) && hasFailedToShare(scenario)) {
+    await runWithRemedies(scenario, { ...line, command: 'rollback' })
+    await runWithRemedies(scenario, line)
+  }
   // This promise is about passwords. Whether the steps get past every key is promise 10.
   if (lastErrorCode(scenario) === 'KEYS_MISSING')
     await runWithRemedies(scenario, { ...line, noKeys: true })
@@ -97,7 +102,8 @@ export function isRefusalHidden({ world, checker }: Scenario): boolean {
   )
 }
 
-function hasFailedToShare({ world, runs }: Scenario): boolean {
+/** Tells whether an HSM has refused to share a key in the last run. */
+export function hasFailedToShare({ world, runs }: Scenario): boolean {
   const pid = runs.at(-1)?.process.pid ?? 0
   return world.calls.matching({ pid, name: 'shareKey', outcome: 'failed' }).length > 0
 }

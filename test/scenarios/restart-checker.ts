@@ -170,15 +170,18 @@ export class RestartChecker {
     // Exception "keys-missing": a key was declined, or couldn't be copied.
     if (unsyncedKeys?.length && (run.declinesKeys || hasCopyFailed || isHeldBack))
       return 'keys-missing'
-    // Exception "keys-unknown": the comparison needs every running cluster, and the lease of its
-    // Region.
+    // Exception "keys-unknown": the comparison needs every running cluster, a password for it, and
+    // the lease of its Region.
     const lastOfEachKind = [
       ...groupBy(calls, (call) =>
         [call.name, call.region, call.clusterId, call.secret].join(),
       ).values(),
     ].flatMap((alike) => alike.at(-1) ?? [])
     const isUnlisted = lastOfEachKind.some((call) => !isHook(call) && hasFailed(call))
-    return isUnlisted ? 'keys-unknown' : null
+    const regions = this.world.settings.regions.filter((name) => !run.skip.includes(name))
+    const lacksLease = regions.some((name) => this.#wasTakenOver({ run, region: name }))
+    const lacksPassword = this.world.published(region).length === 0 && stop.undoCall !== Infinity
+    return isUnlisted || lacksLease || lacksPassword ? 'keys-unknown' : null
   }
 
   #wasTakenOver({ run, region }: Pick<Stop, 'run' | 'region'>): boolean {

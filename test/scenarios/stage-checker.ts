@@ -127,11 +127,21 @@ export class StageChecker {
       this.fail(9, `run ${run.process.pid} stops ${region}, which only owes after-change`)
   }
 
-  #requireOneStage(region: string, { command, process: { pid } }: StartedCommand): void {
+  #requireOneStage(region: string, run: StartedCommand): void {
+    const {
+      command,
+      process: { pid },
+    } = run
     // A returning Region can start only once the keys of all others can be listed.
     if (command === 'failover' || (command === 'failback' && !this.#works(region))) return
+    // A failback must leave the Region with the traffic alone, even if an earlier run owes its hook.
+    const isLeftAlone = (name: string) =>
+      command === 'failback' &&
+      !this.#states.get(name)?.changing?.stopped &&
+      !this.failovers.mayBeLostFor(run).includes(name) &&
+      this.#beforeLease.get(name)?.changing?.owesAfterChange
     const stoppedByRun = [...this.#owingSince.keys()].filter(
-      (name) => this.facts.writerOf(name) === pid,
+      (name) => this.facts.writerOf(name) === pid && !isLeftAlone(name),
     )
     const outsideStage = stoppedByRun.find((name) => this.#stageOf(name) !== this.#stageOf(region))
     if (outsideStage) this.fail(8, `run ${pid} stops ${region} while ${outsideStage} is stopped`)
