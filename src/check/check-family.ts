@@ -67,7 +67,7 @@ import {
   type RegionHealth,
   readableRegionsByName,
 } from './region-health.js'
-import { checkSecrets } from './secrets.js'
+import { checkFormerSecrets, checkSecrets } from './secrets.js'
 
 /** The result of checking a family. It contains no password. Times are UTC, ISO 8601. */
 export interface FamilyCheck {
@@ -282,6 +282,7 @@ async function runChecks(
   throwIfInterrupted(io.signal)
   checkKeys(family, checked)
   checkInactiveUser(family, checked)
+  checkFormerSecrets(family.settings, [...regions.values()], familyFindings)
   checkStatus(family, status, familyFindings)
   compareOtherUsers(family, checked, familyFindings)
   checkCoverage(family, checked, skip, familyFindings)

@@ -1,11 +1,13 @@
 import type { AwsScope } from '../aws/aws.js'
 import { AwsSecret } from '../aws/secret.js'
 import { Message } from '../core/errors/errors.js'
+import { describeFormerSecrets, formerSecretsOf } from '../family/regions/former-secrets.js'
 import { desiredPasswordName, historyOf, type Region } from '../family/regions/region.js'
 import { regionStatus } from '../family/regions/status.js'
+import type { Findings } from '../family/results/findings.js'
 import { describeOutsideReplicas } from '../family/secrets/published-secret.js'
 import { type PasswordSource, parseSecretSource } from '../family/settings/password-source.js'
-import { settingsIn } from '../family/settings/settings.js'
+import { type FamilySettings, settingsIn } from '../family/settings/settings.js'
 import { describeStateSecret } from '../family/state/secrets-manager-backend.js'
 import type { RegionHealth } from './region-health.js'
 
@@ -31,6 +33,17 @@ export async function checkSecrets(
   for (const scope of settingsIn(family.settings, name))
     await findings.catchAsFinding(() => checkAdminSecret(health, scope, scope.adminPassword))
   await findings.catchAsFinding(() => checkAdminState(health))
+}
+
+/** Adds a finding if applications may still read a secret that the next rotation would miss. */
+export function checkFormerSecrets(
+  settings: FamilySettings,
+  regions: readonly Region[],
+  findings: Findings,
+): void {
+  const names = formerSecretsOf(settings, regions)
+  if (names.length > 0)
+    findings.add('error', 'SECRET_RENAMED', describeFormerSecrets(names), { needs: 'rotation' })
 }
 
 /**

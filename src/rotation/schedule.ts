@@ -6,13 +6,14 @@ import type { Step } from '../core/steps/step.js'
 import { formatList, formatMinute } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'
+import { describeFormerSecrets, formerSecretsOf } from '../family/regions/former-secrets.js'
 import { readFamily } from '../family/regions/read-family.js'
 import { type RegionsByName, readableRegions } from '../family/regions/region.js'
 import type { Status } from '../family/regions/status.js'
 import { computeStatus } from '../family/regions/status.js'
 import type { Outcome } from '../family/results/command-result.js'
 import { rulesOfLastDecision } from '../family/state/decisions.js'
-import { type RegionState, unlessExpired } from '../family/state/document.js'
+import { isAfterChangeOwed, type RegionState, unlessExpired } from '../family/state/document.js'
 import { hasSameDecision, isUnfinished, mergeHistories } from '../family/state/history.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
@@ -110,6 +111,11 @@ export async function findDueChange(family: FamilyContext): Promise<DueChange | 
   }
   if (attempts >= MAX_ATTEMPTS)
     return withoutChange('blocked', `${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
+  // Only a person knows whether the applications have moved to a renamed secret. But if some are
+  // waiting to be started, the job must finish what it has begun.
+  const formerSecrets = formerSecretsOf(family.settings, readableRegions(allRegions))
+  if (formerSecrets.length > 0 && !states.some(isAfterChangeOwed))
+    return withoutChange('blocked', describeFormerSecrets(formerSecrets))
 
   const kind = isResuming ? repairKind() : rotationKind()
   return { family, kind, allRegions, scheduledAttempt: attempts + 1, next }

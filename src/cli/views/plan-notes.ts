@@ -1,6 +1,7 @@
 // Puts a plan's notes and its wait into words, for the screen and for `--json`.
 
 import { formatDuration, formatList, formatMinute } from '../../core/text/format.js'
+import { describeFormerSecrets } from '../../family/regions/former-secrets.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import { describeOutsideReplicas } from '../../family/secrets/published-secret.js'
 import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
@@ -47,6 +48,8 @@ function describeNote(note: PlanNote): string | string[] {
     }
     case 'replaces-damaged-state':
       return `lockstep will replace its damaged state in ${note.region}.`
+    case 'former-secrets':
+      return `${describeFormerSecrets(note.names)}.`
     case 'outside-replicas':
       return `${describeOutsideReplicas(note.replicas)}.`
     case 'skipped-hsm':

@@ -31,6 +31,9 @@ function namesCostOrRisk(note: PlanNote, { stages }: PlanEffects): boolean {
     // An HSM that is late may join with the backup's password, after applications have started.
     case 'skipped-hsm':
       return true
+    // This warns of a new password, and a failover generates none.
+    case 'former-secrets':
+      return false
     // Each signer approves the request separately, so another question would add nothing.
     case 'needs-signatures':
       return false

@@ -61,11 +61,13 @@ export function adviceForUnfinishedChange(inputs: AdviceInputs): ChangeAdvice | 
   if (!decision || !regions.some(({ state }) => awaitsDecidedChange(state.document))) return null
   // After a failback, the Regions that are left to change may still have all the traffic.
   const mustWait = status.history[0]?.kind === 'failback' && !isAnyBroken
+  const preconditions = decision.kind === 'adopt' ? [] : beforeNewPassword(inputs)
+  if (mustWait) preconditions.push('traffic-back')
   const resume = adviseChange(
     inputs,
     { type: 'rotate resume' },
     `${decision.kind}-unfinished`,
-    mustWait ? ['traffic-back'] : [],
+    preconditions,
   )
   if (rollbackToSuggest(history) === undefined) return resume
   const rollback = adviseChange(inputs, { type: 'rotate rollback' }, 'can-roll-back')
@@ -119,7 +121,12 @@ export function adviseRotation(
   askFor?: readonly HsmUserRef[],
 ): ChangeAdvice {
   const replacesUnfinished = inputs.regions.some(({ state }) => isUnfinished(state.document))
-  return adviseChange(inputs, { type: 'rotate start', askFor, replacesUnfinished }, reason)
+  return adviseChange(
+    inputs,
+    { type: 'rotate start', askFor, replacesUnfinished },
+    reason,
+    beforeNewPassword(inputs),
+  )
 }
 
 /**
@@ -223,6 +230,11 @@ function adviseChange(
         ? [{ type: 'regions-usable', names: awaited }, ...preconditions]
         : preconditions,
   }
+}
+
+/** Returns what a person must do so that replacing the password locks no application out. */
+function beforeNewPassword({ formerSecrets }: AdviceInputs): Precondition[] {
+  return formerSecrets.length > 0 ? [{ type: 'applications-moved', names: formerSecrets }] : []
 }
 
 /** Tells whether every Region that has HSMs refuses a published password. */

@@ -175,9 +175,9 @@ function adviceForPauseOrSkip(inputs: AdviceInputs): Advice | null {
   return { action: { type: 'repair' }, reason: { type: 'skipped', names: skip.flagValues } }
 }
 
-/** Advises a rotation if that is overdue, or has never been done. */
+/** Advises a rotation if that is overdue, has never been done, or must follow a secret's renaming. */
 function adviceForDueRotation(inputs: AdviceInputs): ChangeAdvice | null {
-  const isDue = inputs.status.isOverdue || !wasRotated(inputs)
+  const isDue = inputs.status.isOverdue || !wasRotated(inputs) || inputs.formerSecrets.length > 0
   return isDue && !inputs.omitsRotation ? advisePlainRotation(inputs) : null
 }
 

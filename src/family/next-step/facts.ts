@@ -8,6 +8,7 @@ import type { RequiredChange, Step } from '../../core/steps/step.js'
 import type { FamilyContext } from '../context/family.js'
 import type { ObservationsByRegion } from '../regions/condition.js'
 import { CONDITIONS, isRefusing } from '../regions/condition.js'
+import { formerSecretsOf } from '../regions/former-secrets.js'
 import {
   historyOf,
   lostRegions,
@@ -80,6 +81,8 @@ export interface AdviceInputs extends RunFacts {
   /** Whether a run that may still be at work has a lease. */
   readonly isInUse: boolean
   readonly requiredChanges: readonly RequiredChange[]
+  /** The secrets that have a current password, and that lockstep.yaml no longer names. */
+  readonly formerSecrets: readonly string[]
   /** The error for a state, the family's or its admins', that belongs to other clusters. */
   readonly foreignStateError: LockstepError | undefined
 }
@@ -116,6 +119,7 @@ export function adviceInputs(
     ),
     isInUse: regions.some(({ state }) => liveLease(state.document, family.clock.now())),
     requiredChanges: facts.requiredChanges ?? [],
+    formerSecrets: formerSecretsOf(family.settings, regions),
     foreignStateError,
   }
 }

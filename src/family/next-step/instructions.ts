@@ -61,7 +61,7 @@ const SENTENCES = {
   'needs-recheck': 'When you have fixed that, check again:',
 }
 
-/** Regions or HSMs that a sentence names, with what it says about them. */
+/** Regions, HSMs or secrets that a sentence names, with what it says about them. */
 interface Named<Type extends string> {
   readonly type: Type
   readonly names: readonly string[]
@@ -85,7 +85,7 @@ export type Precondition =
   | 'secret-checked'
   | 'other-run-ended'
   | 'other-run-ended-or-killed'
-  | Named<'regions-usable' | 'serving-regions-answer'>
+  | Named<'regions-usable' | 'serving-regions-answer' | 'applications-moved'>
   | Verbatim
 
 /** Returns a step's instruction: its preconditions in order, and then the sentence of its reason. */
@@ -138,6 +138,8 @@ function formatPrecondition(precondition: Exclude<Precondition, 'traffic-back'>)
   if ('text' in precondition) return precondition.text
   const names = formatList(precondition.names)
   switch (precondition.type) {
+    case 'applications-moved':
+      return `First make sure that no application still reads ${names}.`
     case 'regions-usable':
       return `Wait until you can use ${names} again.`
     case 'serving-regions-answer':

@@ -14,7 +14,7 @@ import type { Credential } from '../../core/model/password.js'
 import { formatList } from '../../core/text/format.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
 import type { FamilyContext } from '../context/family.js'
-import { type FamilySettings, secretIn } from '../settings/settings.js'
+import { type FamilySettings, secretOfUser } from '../settings/settings.js'
 import { adminSecretsOf } from './admin-secret.js'
 import { type AppIdentity, appIdentitiesOf, includesCredential } from './credentials.js'
 import {
@@ -73,10 +73,9 @@ export function secretsOf(family: FamilyContext, region: RegionName): NamedSecre
       ...adminSecret,
       appIdentity: [settings.users[0]],
     }))
-  const pattern = secretIn(settings, region)
-  if (pattern === undefined) return []
-  return appIdentitiesOf(settings).map((appIdentity) => {
-    const name = pattern.replaceAll('{user}', appIdentity[0].name)
+  return appIdentitiesOf(settings).flatMap((appIdentity) => {
+    const name = secretOfUser(settings, region, appIdentity[0])
+    if (name === undefined) return []
     return { secret: family.secretNamed(name, family.scopeOf(region)), appIdentity }
   })
 }

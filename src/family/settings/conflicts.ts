@@ -89,8 +89,13 @@ function findSecretMistake(family: FamilySettings): Conflict | null {
       key,
       message: "secret can't contain {user}, because alternating users share one secret",
     }
-  if (!alternate && users.length > 1 && names.some((name) => !name.includes('{user}')))
-    return { key, message: 'secret must contain {user}, because each user needs a separate secret' }
+  if (!alternate && users.length > 1 && names.some((name) => !name.includes('{user}'))) {
+    const message = new Message(
+      'secret must contain {user}, because each user needs a separate secret',
+      'If applications already read this secret, you can keep its name: put the new user into a second family, with the same clusters and its own state and secret.',
+    )
+    return { key, message }
+  }
   for (const member of members) {
     if (names.length > 0 && member.secret === undefined)
       return { key, message: `secret is missing for ${member.clusterId}` }

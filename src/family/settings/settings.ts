@@ -153,6 +153,15 @@ export function secretIn(settings: FamilySettings, region: RegionName): string |
   return settings.secret && (settingsIn(settings, region)[0]?.secret ?? settings.secret)
 }
 
+/** Returns the name of the secret that has a user's password in a Region, if there is one. */
+export function secretOfUser(
+  settings: FamilySettings,
+  region: RegionName,
+  user: HsmUserRef,
+): string | undefined {
+  return secretIn(settings, region)?.replaceAll('{user}', user.name)
+}
+
 /**
  * Tells whether all clusters and Regions of a family sign in with the same profile, or with none.
  */

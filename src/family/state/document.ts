@@ -152,6 +152,11 @@ export const stateSchema = z.strictObject({
   outages: z.array(outageSchema),
   /** The generation that this Region's applications were last given. */
   lastPublished: id.nullable(),
+  /**
+   * For each user of `lastPublished`, the name of the first secret that got that password. See
+   * former-secrets.ts.
+   */
+  publishedTo: z.record(user, untrustedText).optional(),
   /** A change that has begun here and hasn't ended. */
   changing: changingSchema.nullable(),
   /**

@@ -7,6 +7,7 @@ import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import { UntrustedText } from '../../core/text/printable.js'
+import { setLastPublished } from '../../family/regions/former-secrets.js'
 import { historyOf } from '../../family/regions/region.js'
 import { isUpToDate } from '../../family/regions/status.js'
 import {
@@ -86,7 +87,7 @@ export function recordPublish(stage: StageRun, goal: RegionGoal): Promise<void> 
   const owesAfterChange = affectsApplications(stage.kind)
   if (owesAfterChange) stage.retries.enable([goal.region.name])
   return updateEach(stage, [goal], (draft) => {
-    draft.lastPublished = goal.generation.id
+    markPublished(draft, stage, goal)
     draft.changing = changingTo(goal, { stopped: countsAsStopped(draft), owesAfterChange })
   })
 }
@@ -99,7 +100,7 @@ export function recordPublish(stage: StageRun, goal: RegionGoal): Promise<void> 
 export function recordRestart(stage: StageRun, goal: RegionGoal): Promise<void> {
   return updateEach(stage, [goal], (draft) => {
     markVerified(draft, stage, goal)
-    if (!goal.isRestartOnlyUndo) draft.lastPublished = goal.generation.id
+    if (!goal.isRestartOnlyUndo) markPublished(draft, stage, goal)
     const owesAfterChange = stage.family.settings.hasMisplacedAfterChange === true
     draft.changing = changingTo(goal, { stopped: false, owesAfterChange })
   })
@@ -112,7 +113,7 @@ export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promis
   return updateEach(stage, goals, (draft, goal) => {
     markEnded(draft, stage, endedAt)
     markVerified(draft, stage, goal)
-    if (!goal.isRestartOnlyUndo) draft.lastPublished = goal.generation.id
+    if (!goal.isRestartOnlyUndo) markPublished(draft, stage, goal)
     if (stage.family.settings.hasMisplacedAfterChange && isAfterChangeOwed(draft)) return
     draft.changing = null
     // After an undo or a failover, the Region may still wait for the rotation. Keep its history and
@@ -214,10 +215,14 @@ async function updateEach(
   )
 }
 
-function storeDecision(draft: RegionState, { history }: Run, goal: RegionGoal): void {
+function markPublished(draft: RegionState, { family }: Run, goal: RegionGoal): void {
+  setLastPublished(draft, family.settings, goal.region.name, goal.generation.id)
+}
+
+function storeDecision(draft: RegionState, { family, history }: Run, goal: RegionGoal): void {
   draft.generations = history.generations
   draft.decisions = history.decisions
-  draft.lastPublished = goal.publishedId
+  setLastPublished(draft, family.settings, goal.region.name, goal.publishedId)
 }
 
 function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {

@@ -23,6 +23,8 @@ export type PlanNote =
   | { readonly type: 'no-admin-rollback' }
   | { readonly type: 'finishes-admin-rotation' }
   | { readonly type: 'replaces-damaged-state'; readonly region: RegionName }
+  /** These secrets have a current password, but lockstep.yaml no longer names them. */
+  | { readonly type: 'former-secrets'; readonly names: readonly string[] }
   | { readonly type: 'outside-replicas'; readonly replicas: OutsideReplicas }
   | { readonly type: 'skipped-hsm'; readonly clusterId: ClusterId }
   | MissingUserNote

@@ -4,6 +4,7 @@ import type { RegionName } from '../../core/ids.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import { formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
 import { isStopped, owesConfiguredHook } from '../../family/regions/condition.js'
+import { formerSecretsOf } from '../../family/regions/former-secrets.js'
 import {
   desiredPasswordName,
   historyOf,
@@ -204,6 +205,7 @@ function collectNotes(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNo
   return [
     ...plan.kind.notes(plan, plan.placeholders, plan.sources),
     ...changedRegions.flatMap((regionPlan) => notesOnRegion(plan, regionPlan)),
+    ...notesOnFormerSecrets(plan, changedRegions),
     ...notesOnKeys(plan, changedRegions),
     ...notesOnSigners(regionsToWrite(plan)),
   ]
@@ -257,6 +259,12 @@ function notesOnKeys(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNot
 function plannedUserNames(regions: readonly RegionPlan[]): string[] {
   const credentials = regions.flatMap(({ plannedCredentials }) => plannedCredentials)
   return [...new Set(credentials.map(({ user }) => user.name))]
+}
+
+function notesOnFormerSecrets({ family }: Plan, changedRegions: readonly RegionPlan[]): PlanNote[] {
+  const regions = changedRegions.map(({ region }) => region)
+  const names = formerSecretsOf(family.settings, regions)
+  return names.length > 0 ? [{ type: 'former-secrets', names }] : []
 }
 
 function notesOnSigners(regions: readonly RegionPlan[]): PlanNote[] {
