@@ -10,9 +10,10 @@ import { activeHsms } from '../../core/model/cluster.js'
 import { DESIRED_HSMS } from '../../core/model/cluster-health.js'
 import { ExternalCommand } from '../../core/steps/command.js'
 import type { Step } from '../../core/steps/step.js'
-import { shellQuote } from '../../core/text/format.js'
+import { shellQuote, uncapitalize } from '../../core/text/format.js'
 import type { Families } from '../../family/context/families.js'
 import { regionStatus } from '../../family/regions/status.js'
+import { EMPTY_SOURCE_REMEDY } from '../../family/regions/targets.js'
 import type { ClusterSettings, FamilySettings } from '../../family/settings/settings.js'
 
 /** What `--start` would do for one cold cluster of a family. Times are UTC, ISO 8601. */
@@ -37,12 +38,15 @@ export function requireStartable(families: Families, start: readonly RegionName[
   const warmRegion = start.find(
     (name) => !families.opened.some(({ settings }) => isListedAsCold(settings, name)),
   )
-  if (warmRegion !== undefined)
-    throw new LockstepError(
-      'USAGE',
-      `--start needs a cold Region, and ${warmRegion} isn't one`,
-      'If its cluster has no HSMs, list that cluster under "cold" in lockstep.yaml.',
-    )
+  if (warmRegion === undefined) return
+  const isSource = families.opened.some(({ settings }) => settings.members[0].region === warmRegion)
+  throw new LockstepError(
+    'USAGE',
+    `--start needs a cold Region, and ${warmRegion} isn't one`,
+    isSource
+      ? `If the source has no HSMs, ${uncapitalize(EMPTY_SOURCE_REMEDY)}`
+      : 'If its cluster has no HSMs, list that cluster under "cold" in lockstep.yaml.',
+  )
 }
 
 /**

@@ -8,6 +8,10 @@ import type { ClusterSettings, FamilySettings } from '../settings/settings.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { Region } from './region.js'
 
+/** The remedy for a source without HSMs, which lockstep.yaml can't list under `cold`. */
+export const EMPTY_SOURCE_REMEDY =
+  'Add an HSM to it, or make a running clone the "source" in lockstep.yaml.'
+
 /**
  * A cluster with the targets that a command can work on. A *target* is what one write reaches: the
  * whole cluster with CloudHSM CLI, or a single HSM with CMU.
@@ -66,12 +70,14 @@ export function requireChangeable(
     if (member?.role === 'cold' && cluster.hsms.length === 0) continue
     requireActive(cluster, skip)
     if (activeHsms(cluster, skip).length > 0) continue
+    const ifEmpty =
+      member?.role === 'source'
+        ? EMPTY_SOURCE_REMEDY
+        : 'If it is a cold standby, list it under "cold" in lockstep.yaml.'
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
       `${formatCluster(cluster)} has no HSM to work with`,
-      cluster.hsms.length > 0
-        ? 'Skip fewer of its HSMs.'
-        : 'If it is a cold standby, list it under "cold" in lockstep.yaml.',
+      cluster.hsms.length > 0 ? 'Skip fewer of its HSMs.' : ifEmpty,
     )
   }
 }
