@@ -112,6 +112,7 @@ function toCluster(awsCluster: AwsCluster, scope: AwsScope): Cluster {
     mode: sanitizeAwsName(awsCluster.Mode) ?? null,
     // The API accepts a backup's ARN, and might return one.
     sourceBackupId: sanitizeAwsName(awsCluster.SourceBackupId?.split('backup/').at(-1)) || null,
+    ...(awsCluster.CreateTimestamp && { createdAt: awsCluster.CreateTimestamp.toJSON() }),
     ...getOrCreate(certificateCache, pem, () => parseCertificate(pem)),
     ...(awsCluster.SubnetMapping && {
       zones: Object.keys(awsCluster.SubnetMapping).map(sanitizeAwsName).sort(),

@@ -22,6 +22,7 @@ import type { Step } from '../core/steps/step.js'
 import { followedBy } from '../core/steps/step.js'
 import { formatDay, formatList } from '../core/text/format.js'
 import { discoverClusters, formatRegionFailures } from '../discovery/discover.js'
+import { unlistedClones } from '../discovery/lineage.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { compareKeys, countKeys } from '../family/keys/compare-keys.js'
@@ -342,7 +343,8 @@ function stepAfterCheck(
 
 /**
  * Searches AWS for clones that lockstep.yaml doesn't list, and adds a finding for each. Such a
- * clone misses every rotation, and keeps accepting an old password.
+ * clone misses every rotation, and keeps accepting an old password. One without HSMs accepts no
+ * login at all, so it gets only a note.
  */
 async function checkUnlistedClones(
   family: FamilyContext,
@@ -356,17 +358,21 @@ async function checkUnlistedClones(
     regions: searchRegions,
     excludedRegions: regions.filter((region) => !reachableRegions.includes(region)),
   })
-  const relatedGroups = groups.filter(({ clusters }) =>
-    clusters.some(({ clusterId }) => memberIds.has(clusterId)),
-  )
-  for (const clone of relatedGroups.flatMap(({ clusters }) => clusters)) {
-    if (memberIds.has(clone.clusterId)) continue
-    findings.add(
-      'error',
-      'CLONE_NOT_LISTED',
-      `${formatCluster(clone)} is a clone that lockstep.yaml doesn't list, so rotations miss it`,
-      'Add it to "destinations" or "cold" in lockstep.yaml.',
-    )
+  for (const clone of unlistedClones(groups, members)) {
+    const message = `${formatCluster(clone)} is a clone that lockstep.yaml doesn't list, so rotations miss it`
+    if (clone.hsms.length > 0)
+      findings.add(
+        'error',
+        'CLONE_NOT_LISTED',
+        message,
+        'Add it to "destinations" or "cold" in lockstep.yaml.',
+      )
+    else
+      findings.note(
+        'CLONE_NOT_LISTED',
+        message,
+        'If it is a standby, add it to "cold" in lockstep.yaml.',
+      )
   }
   for (const { clusterId, originId, message } of unseenOrigins) {
     if (memberIds.has(clusterId) && !memberIds.has(originId)) findings.note('NOT_CHECKED', message)

@@ -37,6 +37,17 @@ export function groupClones(
   return groups.sort((a, b) => b.clusters.length - a.clusters.length)
 }
 
+/** Returns the clones of a family's clusters that aren't among its `members` themselves. */
+export function unlistedClones(
+  groups: readonly CloneGroup[],
+  members: readonly Pick<Cluster, 'clusterId'>[],
+): Cluster[] {
+  const memberIds = new Set(members.map(({ clusterId }) => clusterId))
+  return groups
+    .filter(({ clusters }) => clusters.some(({ clusterId }) => memberIds.has(clusterId)))
+    .flatMap(({ clusters }) => clusters.filter(({ clusterId }) => !memberIds.has(clusterId)))
+}
+
 /** Returns the backup that a cluster was created from, if AWS still lists it. */
 export function findSourceBackup(cluster: Cluster, backups: readonly Backup[]): Backup | undefined {
   return backups.find(

@@ -25,6 +25,7 @@ import { computeStatus, regionsWhere } from '../family/regions/status.js'
 import type { Outcome } from '../family/results/command-result.js'
 import { unchangedResult } from '../family/results/command-result.js'
 import { requiredChangesOf } from '../family/results/findings.js'
+import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { SessionPool } from '../hsm/api/session-pool.js'
 import { type ConvergeResult, converge } from './apply/converge.js'
 import { readPasswords, repromptPassword } from './apply/read-passwords.js'
@@ -248,7 +249,11 @@ function toChangeResult(
     requiredChanges: requiredChangesOf(findings),
     otherRemedy: findings[0]?.remedy ?? null,
     ...(error === null
-      ? { changeOutcome: 'ended' }
+      ? {
+          changeOutcome: 'ended',
+          newClusters: plan.summary.notes.filter((note) => note.type === 'new-cluster'),
+          canSyncKeys: capabilitiesOf(plan.summary.utility).listsKeys,
+        }
       : { changeOutcome: 'paused', rerunAfterPause: plan.kind.rerunAfterPause }),
   })
   // A failback may have left Regions pending, changing or behind.

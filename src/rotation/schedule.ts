@@ -5,7 +5,10 @@ import { Skip } from '../core/model/skip.js'
 import type { Step } from '../core/steps/step.js'
 import { formatList, formatMinute } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
+import { adviseListingClones } from '../family/next-step/change-advice.js'
+import { adviceInputs } from '../family/next-step/facts.js'
 import { nextStep } from '../family/next-step/next-step.js'
+import { toStep } from '../family/next-step/to-step.js'
 import { describeFormerSecrets, formerSecretsOf } from '../family/regions/former-secrets.js'
 import { readFamily } from '../family/regions/read-family.js'
 import { type RegionsByName, readableRegions } from '../family/regions/region.js'
@@ -145,6 +148,13 @@ function findObjection(
   if (risk) {
     const reason = `it would stop the applications in ${formatList(risk.stops)} while ${formatList(risk.down)} may be down`
     return { reason, next }
+  }
+  const unlisted = notes.find((note) => note.type === 'unlisted-clones')
+  if (unlisted) {
+    return {
+      reason: `it doesn't list a new, running clone (${formatList(unlisted.clusters)})`,
+      next: toStep(adviseListingClones(adviceInputs(family, allRegions, Skip.NOTHING)), family),
+    }
   }
   const missing = notes
     .filter((note) => note.type === 'missing-user')

@@ -308,6 +308,13 @@ describe('readiness', () => {
     expect(summary(await check(world))).toEqual(['ready', 'note NOT_CHECKED'])
   })
 
+  test('an unlisted clone without HSMs is only a note', async () => {
+    const world = await rotatedWorld({
+      clusters: [SOURCE, { region: US, hsms: 0, unlisted: true }],
+    })
+    expect(summary(await check(world))).toEqual(['ready', 'note CLONE_NOT_LISTED'])
+  })
+
   test("a family whose clusters aren't clones isn't ready", async () => {
     const world = await rotatedWorld()
     Object.assign(world.hsms.fleet.clusters[1] ?? {}, { mode: 'NON_FIPS' })

@@ -222,6 +222,7 @@ describe('--all', () => {
 
   test('one question covers all families, and a no changes none', async () => {
     const { world, run } = manyFamilies({ a: [0], b: [0], c: [1] })
+    for (const spare of world.settings.members.slice(2)) world.hsms.remove(spare.clusterId)
     const questions: (readonly PlanSummary[])[] = []
     async function confirm(plans: readonly PlanSummary[]): Promise<boolean> {
       return questions.push(plans) > 1

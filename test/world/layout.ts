@@ -8,6 +8,7 @@ import { buildFleet } from '../../src/simulator/fleet/build-fleet.js'
 import type { Fleet } from '../../src/simulator/fleet/fleet.js'
 import { fleetFile } from '../../src/simulator/fleet/schema.js'
 import { APPROVERS, keyPairOf, signerOf } from './signers.js'
+import { BEGINNING } from './virtual-time.js'
 
 type FileFamily = z.input<typeof fleetFile>['families'][number]
 
@@ -83,6 +84,8 @@ export const ADMIN_SECRET = 'hsm-admin/payments'
 /** The name of the secret that holds the admins' state, in a layout with `secondAdmin`. */
 export const ADMIN_STATE = 'lockstep-admins/payments'
 
+const CLUSTER_AGE_SECONDS = 2 * 86_400
+
 const DEFAULT_CLUSTERS: NonNullable<Layout['clusters']> = [
   { region: US, hsms: 2 },
   { region: EU, hsms: 1 },
@@ -121,7 +124,10 @@ export function fleetOf(layout: Layout): Fleet {
   }
   const file = fleetFile.parse({ version: 1, families: [family], behaviour: switches })
   const fleet = buildFleet(file, '.')
-  return { ...fleet, clusters: fleet.clusters.slice(0, clusters.length) }
+  // The simulator dates its clusters by the real clock.
+  const createdAt = BEGINNING / 1000 - CLUSTER_AGE_SECONDS
+  const dated = fleet.clusters.map((cluster) => ({ ...cluster, createdAt }))
+  return { ...fleet, clusters: dated.slice(0, clusters.length) }
 }
 
 /** Returns what lockstep.yaml would say about a layout. A hook's command is its name. */

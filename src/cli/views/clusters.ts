@@ -42,11 +42,14 @@ export function renderClusters(
   )
 }
 
-/** Returns the JSON of `clusters list`. It omits certificates, and groups have only cluster IDs. */
+/**
+ * Returns the JSON of `clusters list`. It omits certificates and times of creation, and groups have
+ * only cluster IDs.
+ */
 export function clustersJson(discovery: Discovery): object {
   return {
     ...discovery,
-    clusters: discovery.clusters.map(({ certificate: _, ...cluster }) => cluster),
+    clusters: discovery.clusters.map(({ certificate, createdAt, ...cluster }) => cluster),
     groups: discovery.groups.map(({ clusters, evidence }) => ({
       clusterIds: clusters.map(({ clusterId }) => clusterId),
       evidence,

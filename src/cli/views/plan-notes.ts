@@ -1,5 +1,6 @@
 // Puts a plan's notes and its wait into words, for the screen and for `--json`.
 
+import { formatCluster } from '../../core/model/cluster.js'
 import { formatDuration, formatList, formatMinute } from '../../core/text/format.js'
 import { describeFormerSecrets } from '../../family/regions/former-secrets.js'
 import type { CommandResult } from '../../family/results/command-result.js'
@@ -16,7 +17,7 @@ export function changeJson(result: CommandResult & Pick<ChangeResult, 'plan'>): 
   return { ...result, plan: { ...plan, notes: describeNotes(plan.notes), wait } }
 }
 
-/** Returns one text for each note, except that each group of signers gets its own. */
+/** Returns one text for each note, except that each clone and each group of signers gets its own. */
 export function describeNotes(notes: readonly PlanNote[]): string[] {
   return notes.flatMap(describeNote)
 }
@@ -54,6 +55,13 @@ function describeNote(note: PlanNote): string | string[] {
       return `${describeOutsideReplicas(note.replicas)}.`
     case 'skipped-hsm':
       return `${note.clusterId} has a skipped HSM, so logins may fail there until a repair.`
+    case 'unlisted-clones':
+      return note.clusters.map(
+        (cluster) =>
+          `${cluster} is a running clone that this family doesn't list. It will refuse the new password, so list it first if your applications use it.`,
+      )
+    case 'new-cluster':
+      return `${formatCluster(note)} is new to this family. Send it no traffic before it has its keys, which a repair doesn't copy.`
     case 'missing-user':
       return describeMissingUser(note)
     case 'switches-user':

@@ -45,6 +45,8 @@ export interface Cluster {
   /** `FIPS` or `NON_FIPS`; null for clusters from before June 2024. */
   readonly mode: string | null
   readonly sourceBackupId: string | null
+  /** When the cluster was created, if AWS says so. UTC, ISO 8601. */
+  readonly createdAt?: string
   /** SHA-256 of the cluster certificate in DER; null if it's missing or unreadable. */
   readonly certificateFingerprint: Sha256 | null
   /** The cluster certificate, as PEM. */

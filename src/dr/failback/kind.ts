@@ -57,6 +57,8 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
       const otherRegions = context.regions.filter(({ region }) => region.name !== name)
       return familyNextStep({ ...context, regions: otherRegions })
     },
+    // Unlike a repair, a failback sees to the keys of a new cluster itself.
+    notes: () => [],
     chooseAdvice: adviceAfterFailback,
     // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
     rerunAfterPause: { kind: 'failback', action },

@@ -43,6 +43,8 @@ function namesCostOrRisk(note: PlanNote, { stages }: PlanEffects): boolean {
     case 'undoes-rotation':
     case 'already-rolled-back':
     case 'nothing-to-resume':
+    case 'unlisted-clones':
+    case 'new-cluster':
     case 'shares-keys':
     case 'no-admin-rollback':
     case 'finishes-admin-rotation':

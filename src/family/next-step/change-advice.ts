@@ -111,6 +111,14 @@ export function adviseRepair(inputs: AdviceInputs): ChangeAdvice {
   return adviseChange(inputs, { type: 'repair' }, reason)
 }
 
+/** Advises either adding an unlisted clone to the family, or rotating without it. */
+export function adviseListingClones(inputs: AdviceInputs): ChangeAdvice {
+  return {
+    ...adviseChange(inputs, { type: 'repair' }, 'if-clone-used'),
+    alternative: adviseRotation(inputs, 'if-clone-unused'),
+  }
+}
+
 /**
  * Advises a rotation, which needs no current password of the user.
  * @param askFor the users whose new passwords a person types

@@ -65,6 +65,7 @@ function chooseByPriority(inputs: AdviceInputs): Advice | null {
     adviceForOtherRun(inputs) ??
     adviceForDrift(inputs) ??
     adviceForBlocker(inputs) ??
+    adviceForNewClusters(inputs) ??
     adviceForOutage(inputs) ??
     adviceForMissingKeys(inputs) ??
     adviceForPasswords(inputs) ??
@@ -139,6 +140,33 @@ function adviceForBlocker(inputs: AdviceInputs): Advice | null {
   const remedy = inputs.blockerRemedy ?? error?.remedy
   if (remedy) return fromRemedy(remedy)
   return error ? adviseRecheck(inputs) : null
+}
+
+/**
+ * Advises giving new clusters their keys, from the first Region that has another running cluster.
+ * The command names both ends, because a bare `keys sync` copies from the source. That may be the
+ * new cluster, whose backup may have keys that were deleted since.
+ */
+function adviceForNewClusters(inputs: AdviceInputs): Advice | null {
+  const { newClusters = [], canSyncKeys, regions, skip } = inputs
+  if (newClusters.length === 0) return null
+  const names = newClusters.map(({ clusterId }) => clusterId)
+  const earlier = regions
+    .flatMap(({ clusters }) => clusters)
+    .find(({ clusterId, hsms }) => hsms.length > 0 && !names.includes(clusterId))
+  if (earlier && canSyncKeys) {
+    const to = [...new Set(newClusters.map(({ region }) => region))]
+    return {
+      action: { type: 'keys sync', from: [earlier.region], to, skip: skip.flagValues },
+      reason: { type: 'new-clusters', names },
+    }
+  }
+  // Copying by hand has no command that would name the following step, so this one names both.
+  const byHand = { type: 'keys-by-hand', names } as const
+  const following = chooseByPriority({ ...inputs, newClusters: [] })
+  return following
+    ? withPrecondition(byHand, following)
+    : { action: { type: 'none' }, reason: byHand }
 }
 
 /**

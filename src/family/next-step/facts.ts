@@ -2,6 +2,7 @@
 
 import type { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
+import type { Cluster } from '../../core/model/cluster.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { RequiredChange, Step } from '../../core/steps/step.js'
@@ -37,6 +38,10 @@ export interface RunFacts {
   readonly changeOutcome?: 'ended' | 'paused'
   /** The paused change, if it must be run again because `rotate resume` wouldn't finish it. */
   readonly rerunAfterPause?: RepeatedChange | null
+  /** The clusters that a repair has just added to the family, and that may lack keys. */
+  readonly newClusters?: readonly Pick<Cluster, 'region' | 'clusterId'>[]
+  /** Whether the change's utility can copy keys to `newClusters`. */
+  readonly canSyncKeys?: boolean
   /** Set if the screen is about something else, so that a rotation isn't worth a step. */
   readonly omitsRotation?: boolean
   /** Set if the command was a failover. */

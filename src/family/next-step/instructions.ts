@@ -11,6 +11,8 @@ const SENTENCES = {
   'needs-repair': 'Repair the family:',
   'password-refused': 'Repair the family, which also unlocks or creates the user:',
   'if-password-unchanged': "If you haven't changed the password, repair the family:",
+  'if-clone-used':
+    'If your applications will use the clone, add it to lockstep.yaml, and repair the family:',
   'rehearsal-paused': 'Rehearse again:',
 
   // Passwords that a person types
@@ -31,6 +33,7 @@ const SENTENCES = {
   'inactive-user-needs-password': 'Rotate, which gives the inactive user a new password:',
   'if-secret-overwritten': 'If a tool has overwritten the secret, rotate:',
   'if-password-unknown': "If you don't know the password, rotate:",
+  'if-clone-unused': "If they won't, rotate once by hand:",
   'if-no-password-works': 'If no password works, rotate:',
   'admins-differ': "Replace both admins' passwords on every HSM:",
 
@@ -75,6 +78,7 @@ interface Verbatim {
 /** Why an action is advised. One that begins with `if-` depends on what only a person knows. */
 export type Reason =
   | keyof typeof SENTENCES
+  | Named<'new-clusters' | 'keys-by-hand'>
   | Named<'if-lost' | 'if-also-lost' | 'lost' | 'returned' | 'cold' | 'too-few-hsms' | 'skipped'>
   | Verbatim
 
@@ -86,6 +90,7 @@ export type Precondition =
   | 'other-run-ended'
   | 'other-run-ended-or-killed'
   | Named<'regions-usable' | 'serving-regions-answer' | 'applications-moved'>
+  | Named<'keys-by-hand'>
   | Verbatim
 
 /** Returns a step's instruction: its preconditions in order, and then the sentence of its reason. */
@@ -119,6 +124,10 @@ function formatReason(reason: Reason): string {
       return `Start ${names}, and keep the applications there stopped meanwhile:`
     case 'too-few-hsms':
       return `Give ${names} the two HSMs that its applications need:`
+    case 'new-clusters':
+      return `Before you send traffic to ${names}, sync the keys, except any that you have deleted on purpose:`
+    case 'keys-by-hand':
+      return `Before you send traffic to ${names}, copy any missing keys there by hand.`
     case 'skipped':
       return `When you no longer need to skip ${names}, repair the family:`
   }
@@ -140,6 +149,8 @@ function formatPrecondition(precondition: Exclude<Precondition, 'traffic-back'>)
   switch (precondition.type) {
     case 'applications-moved':
       return `First make sure that no application still reads ${names}.`
+    case 'keys-by-hand':
+      return formatReason(precondition)
     case 'regions-usable':
       return `Wait until you can use ${names} again.`
     case 'serving-regions-answer':

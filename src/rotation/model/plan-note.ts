@@ -27,6 +27,10 @@ export type PlanNote =
   | { readonly type: 'former-secrets'; readonly names: readonly string[] }
   | { readonly type: 'outside-replicas'; readonly replicas: OutsideReplicas }
   | { readonly type: 'skipped-hsm'; readonly clusterId: ClusterId }
+  /** The rotation misses these running clones, each written as `REGION/CLUSTER`. */
+  | { readonly type: 'unlisted-clones'; readonly clusters: readonly string[] }
+  /** This running cluster is new to the family, and lacks any key that is newer than its backup. */
+  | { readonly type: 'new-cluster'; readonly region: RegionName; readonly clusterId: ClusterId }
   | MissingUserNote
   /** With `alternate`, applications get this user instead of the other one. */
   | { readonly type: 'switches-user'; readonly user: string }

@@ -1,7 +1,7 @@
 import { accountOf } from '../../aws/arn.js'
 import { groupBy } from '../../core/collections.js'
 import type { RegionName } from '../../core/ids.js'
-import { hsmIdsOf } from '../../core/model/cluster.js'
+import { formatCluster, hsmIdsOf } from '../../core/model/cluster.js'
 import { formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
 import { isStopped, owesConfiguredHook } from '../../family/regions/condition.js'
 import { formerSecretsOf } from '../../family/regions/former-secrets.js'
@@ -46,6 +46,7 @@ import {
 } from './plan.js'
 import { predictCommands, predictUserCreation } from './predict-writes.js'
 import { bakeTimeOf, regionNames } from './stages.js'
+import { findRecentUnlistedClones } from './unlisted-clones.js'
 
 /** Describes a plan for the person who confirms it. The summary contains no password. */
 export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
@@ -91,7 +92,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     bakeTimeMs: bakeTimeOf(settings, kind, plan.desiredPasswords.history),
     pauseBefore: request.pauseBefore ?? null,
     restartsAll: kind.restartsAll,
-    notes: blocker ? [] : collectNotes(plan, stages.flat()),
+    notes: blocker ? [] : await collectNotes(plan, stages.flat()),
     wait: blocker ? null : plannedWait(plan),
     takesOver: leaseHolders(plan, liveLease),
     killedRuns: leaseHolders(plan, killedLease),
@@ -201,11 +202,15 @@ function awaitsHook(plan: Plan, regionPlan: RegionPlan): boolean {
  * Returns all of a plan's notes, in the order in which they're shown.
  * @param changedRegions the Regions of all stages
  */
-function collectNotes(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNote[] {
+async function collectNotes(
+  plan: Plan,
+  changedRegions: readonly RegionPlan[],
+): Promise<PlanNote[]> {
   return [
     ...plan.kind.notes(plan, plan.placeholders, plan.sources),
     ...changedRegions.flatMap((regionPlan) => notesOnRegion(plan, regionPlan)),
     ...notesOnFormerSecrets(plan, changedRegions),
+    ...(await notesOnUnlistedClones(plan)),
     ...notesOnKeys(plan, changedRegions),
     ...notesOnSigners(regionsToWrite(plan)),
   ]
@@ -235,6 +240,13 @@ function plannedWait(plan: Plan): PlannedWait | null {
     regions: where,
     canResumeAtOnce: canResume && waits.every(({ resumeMs }) => resumeMs <= 0),
   }
+}
+
+/** Returns a note if applications get a new password, and may use a clone that won't get it. */
+async function notesOnUnlistedClones(plan: Plan): Promise<PlanNote[]> {
+  if (rulesOf(plan.kind).password !== 'new' || !affectsApplications(plan.kind)) return []
+  const clusters = (await findRecentUnlistedClones(plan)).map(formatCluster)
+  return clusters.length > 0 ? [{ type: 'unlisted-clones', clusters }] : []
 }
 
 /** Returns a note for each user of `alternate` who would get the other user's keys. */

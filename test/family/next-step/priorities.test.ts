@@ -9,7 +9,7 @@ import type { RunFacts } from '../../../src/family/next-step/facts.js'
 import { nextStep } from '../../../src/family/next-step/next-step.js'
 import { readRegionsWaitingForLost } from '../../../src/family/regions/read-family.js'
 import { commandsIn } from '../../assertions/screens.js'
-import { AP, EU, US, USER } from '../../world/layout.js'
+import { AP, C, EU, US, USER } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
 import { rotatedWorld, type World } from '../../world/world.js'
 
@@ -37,6 +37,10 @@ const PROBLEMS = {
     command: /^lockstep repair payments --current-password prompt$/,
   },
   'a blocker': { facts: { blockerRemedy: remedy('unblock') }, command: /^unblock$/ },
+  'a new cluster': {
+    facts: { newClusters: [{ region: AP, clusterId: C }], canSyncKeys: true },
+    command: /^lockstep keys sync payments --from \S+ --to ap-southeast-2$/,
+  },
   'an outage': { arrange: loseRegion, command: /^lockstep dr failback payments$/ },
   'missing keys': { facts: needing('keys'), command: /^lockstep keys sync payments$/ },
   'a paused rehearsal': {
@@ -82,7 +86,8 @@ test.each<[ProblemName, ProblemName]>([
   ['a returned Region', 'a password set by hand'],
   ['another run', 'a password set by hand'],
   ['a password set by hand', 'a blocker'],
-  ['a blocker', 'an outage'],
+  ['a blocker', 'a new cluster'],
+  ['a new cluster', 'an outage'],
   ['an outage', 'missing keys'],
   ['an outage', 'an unfinished rotation'],
   ['a refused password', 'missing keys'],

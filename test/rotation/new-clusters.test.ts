@@ -1,0 +1,170 @@
+import assert from 'node:assert/strict'
+import { describe, expect, test } from '@jest/globals'
+import { changeView } from '../../src/cli/views/change-result.js'
+import { renderResults } from '../../src/cli/views/command-result.js'
+import { renderPlans } from '../../src/cli/views/plan.js'
+import type { ClusterId, RegionName } from '../../src/core/ids.js'
+import { LockstepCommand } from '../../src/core/steps/command.js'
+import type { ClusterSettings } from '../../src/family/settings/settings.js'
+import { syncKeys } from '../../src/key-sync/sync-keys.js'
+import type { ChangeResult } from '../../src/rotation/model/change.js'
+import { commandsIn, expectScreen, stepText } from '../assertions/screens.js'
+import { failOverFromSource } from '../dr/outage-steps.js'
+import { skipping } from '../harness/skip.js'
+import { A, AP, B, C, EU, type Layout, US, USER } from '../world/layout.js'
+import { asFamilies } from '../world/recovery.js'
+import { rotatedWorld, World } from '../world/world.js'
+
+describe("a repair names a new cluster, and its step brings that cluster's keys", () => {
+  test.each([
+    { when: 'it is in a new Region', region: AP, listed: [A, B, C], keyOn: A },
+    { when: 'it replaces the source', region: US, listed: [C, B], keyOn: B },
+    { when: 'it is the source in a new Region', region: AP, listed: [C, A, B], keyOn: A },
+    { when: 'it is the source beside the former one', region: US, listed: [C, B, A], keyOn: A },
+    { when: "it is in a standby's Region", region: EU, listed: [A, B, C], keyOn: A },
+    { when: 'the family has only one Region', region: US, listed: [A, C], keyOn: A },
+  ])('if $when', async ({ region, listed, keyOn }) => {
+    const world = await rotatedWithoutC(region)
+    world.hsms.makeKey(keyOn, 'newer')
+    list(world, listed)
+    const repair = await world.change('repair')
+    expect(repair.outcome).toBe('done')
+    expect(newClustersOf(repair)).toEqual([C])
+    expect(await followSync(world, repair)).toBe('done')
+    expect(world.hsms.labelsIn(C)).toEqual(['newer'])
+    expect((await world.change('repair')).next).toBeNull()
+  })
+
+  test('during an outage', async () => {
+    const world = await rotatedWithoutC(AP)
+    await failOverFromSource(world)
+    world.hsms.makeKey(B, 'newer')
+    list(world, [A, B, C])
+    const repair = await world.change('repair', { skip: skipping(US) })
+    expect(await followSync(world, repair)).toBe('done')
+    expect(world.hsms.labelsIn(C)).toEqual(['newer'])
+  })
+
+  test("with alternating users, also the inactive user's", async () => {
+    const world = await rotatedWithoutC(AP, { alternate: true })
+    world.hsms.makeKey(A, 'newer', { owner: USER })
+    await world.change('rotate')
+    await world.change('rotate')
+    list(world, [A, B, C])
+    expect(await followSync(world, await world.change('repair'))).toBe('done')
+    expect(world.hsms.labelsIn(C)).toEqual(['newer'])
+  })
+
+  test('if the repair was killed, and is resumed', async () => {
+    const world = await rotatedWithoutC(AP, { hooks: true })
+    world.hsms.makeKey(A, 'newer')
+    list(world, [A, B, C])
+    world.calls.at({ name: 'after-change', region: AP }, 'kill-after')
+    await world.startChange('repair').stopped()
+    await followSync(world, await world.change('resume', { takeOver: true }))
+    expect(world.hsms.labelsIn(C)).toEqual(['newer'])
+  })
+})
+
+test("a new source's applications start, and its deleted key doesn't reach another Region", async () => {
+  const world = await rotatedWithoutC(US, { hooks: true })
+  world.hsms.makeKey(B, 'newer')
+  world.hsms.makeKey(C, 'deleted')
+  world.hsms.remove(A)
+  list(world, [C, B])
+  const repair = await world.change('repair')
+  expect(world.applicationsWork(US)).toBe(true)
+  expect(world.hsms.labelsIn(C)).toEqual(['deleted'])
+  expectScreen('repair-new-cluster.txt', [
+    ...renderPlans(world.plans.slice(-1)),
+    ...renderResults([repair], changeView()),
+  ])
+  await followSync(world, repair)
+  expect(world.hsms.labelsIn(B)).toEqual(['newer'])
+})
+
+describe('a repair says to copy the keys by hand', () => {
+  test.each<[string, Layout, ClusterId[]]>([
+    ['with CMU', { utility: 'cmu' }, [C, B]],
+    ['if no earlier cluster is left', {}, [C]],
+  ])('%s', async (_, layout, listed) => {
+    const world = await rotatedWithoutC(US, layout)
+    list(world, listed)
+    const { outcome, next } = await world.change('repair')
+    expect(outcome).toBe('done')
+    expect(stepText(next)).toContain('by hand')
+    expect(commandsIn(next)).toEqual([])
+  })
+
+  test('and still names the failback during an outage', async () => {
+    const world = await rotatedWithoutC(AP, { utility: 'cmu' })
+    await failOverFromSource(world)
+    list(world, [A, B, C])
+    const { next } = await world.change('repair', { skip: skipping(US) })
+    expect(stepText(next)).toContain('by hand')
+    expect(commandsIn(next)).toEqual(['lockstep dr failback payments'])
+  })
+})
+
+describe('no cluster is new', () => {
+  test("in a family's first repair", async () => {
+    const repair = await new World().change('repair')
+    expect(newClustersOf(repair)).toEqual([])
+    expect(commandsIn(repair.next)).toEqual(['lockstep rotate start payments'])
+  })
+
+  test("if a family's first rotation hasn't reached it yet", async () => {
+    const world = new World()
+    await world.change('rotate', { pauseBefore: EU })
+    expect(newClustersOf(await world.change('resume'))).toEqual([])
+  })
+
+  test('if a failover has started it', async () => {
+    const world = await rotatedWorld({
+      clusters: [
+        { region: US, hsms: 1 },
+        { region: EU, hsms: 0 },
+      ],
+    })
+    world.hsms.add(B)
+    for (const { password } of world.published(EU)) world.hsms.setPassword(USER, password, B)
+    await failOverFromSource(world, { start: [EU] })
+    expect(newClustersOf(await world.change('repair', { skip: skipping(US) }))).toEqual([])
+  })
+})
+
+/** Returns a world in which `A` and `B` were rotated, while `C` wasn't listed. */
+async function rotatedWithoutC(regionOfC: RegionName, layout: Layout = {}): Promise<World> {
+  const clusters = [US, EU, regionOfC].map((region) => ({ region, hsms: 1 }))
+  const world = new World({ ...layout, clusters })
+  list(world, [A, B])
+  await world.change('rotate')
+  return world
+}
+
+/** Edits lockstep.yaml so that it lists these clusters, the first as the source. */
+function list(world: World, clusterIds: readonly ClusterId[]): void {
+  const members = clusterIds.map((clusterId, index) => ({
+    ...world.settings.members[0],
+    clusterId,
+    region: world.hsms.in(clusterId)[0]?.region,
+    role: index === 0 ? 'source' : 'destination',
+  })) as [ClusterSettings, ...ClusterSettings[]]
+  const regions = [...new Set(members.map(({ region }) => region))]
+  world.settings = { ...world.settings, members, regions }
+}
+
+function newClustersOf({ plan }: ChangeResult): ClusterId[] | undefined {
+  return plan?.notes.flatMap((note) => (note.type === 'new-cluster' ? note.clusterId : []))
+}
+
+/** Runs the `keys sync` that a repair ends with, and returns its outcome. */
+async function followSync(world: World, { next }: ChangeResult): Promise<string | undefined> {
+  assert.ok(next?.command instanceof LockstepCommand && next.command.name === 'keys sync')
+  const { from, to, skip } = next.command.flags as Record<'from' | 'to' | 'skip', RegionName[]>
+  const request = { from, to, dryRun: false, confirm: async () => true }
+  const [result] = await world.run(async (family) =>
+    syncKeys(await asFamilies(family, skipping(...skip)), request),
+  )
+  return result?.outcome
+}
