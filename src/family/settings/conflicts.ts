@@ -3,6 +3,7 @@
 
 import { accountOf, parseArn } from '../../aws/arn.js'
 import type { Identity } from '../../aws/aws.js'
+import { groupBy } from '../../core/collections.js'
 import { Message } from '../../core/errors/errors.js'
 import { sameName } from '../../core/model/hsm-user.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
@@ -33,21 +34,38 @@ interface ResourceUse {
   readonly account?: string | undefined
 }
 
+/** A use of a resource, with the family whose key it is. */
+interface IndexedUse extends ResourceUse {
+  readonly family: FamilySettings
+}
+
+/** The uses of all resources in one lockstep.yaml. */
+interface ResourceIndex {
+  readonly byFamily: ReadonlyMap<FamilySettings, readonly IndexedUse[]>
+  readonly byResource: ReadonlyMap<string, readonly IndexedUse[]>
+}
+
 const SHARING_RULE =
   'If lockstep rotates an admin, all families that use that admin must have the same clusters, admin, admin-password, second-admin and admin-state.'
 
+/** Indexes what a file's families use, so that `findConflict` needn't compare every pair of them. */
+export function indexResources(families: readonly FamilySettings[]): ResourceIndex {
+  const uses = families.flatMap((family) => listUses(family).map((use) => ({ family, ...use })))
+  return {
+    byFamily: groupBy(uses, ({ family }) => family),
+    byResource: groupBy(uses, ({ resource }) => resource),
+  }
+}
+
 /** Finds the first conflict within a family, or between it and the file's other families. */
-export function findConflict(
-  family: FamilySettings,
-  families: readonly FamilySettings[],
-): Conflict | null {
+export function findConflict(family: FamilySettings, index: ResourceIndex): Conflict | null {
   return (
     findContradiction(family) ??
     findSecretMistake(family) ??
     findHookMistake(family) ??
     findStageMistake(family) ??
     findAdminContradiction(family) ??
-    findCollision(family, families)
+    findCollision(family, index)
   )
 }
 
@@ -153,16 +171,12 @@ function findAdminContradiction(family: FamilySettings): Conflict | null {
 }
 
 /** Finds a resource that a family uses, and that it or another family uses for something else. */
-function findCollision(
-  family: FamilySettings,
-  families: readonly FamilySettings[],
-): Conflict | null {
-  const ownUses = listUses(family)
-  for (const otherFamily of families) {
-    for (const use of otherFamily === family ? ownUses : listUses(otherFamily)) {
-      const ownUse = ownUses.find((candidate) => collide(candidate, use))
-      if (ownUse) return describeCollision(ownUse, use, otherFamily === family ? null : otherFamily)
-    }
+function findCollision(family: FamilySettings, index: ResourceIndex): Conflict | null {
+  for (const ownUse of index.byFamily.get(family) ?? []) {
+    const use = index.byResource.get(ownUse.resource)?.find((other) => collide(ownUse, other))
+    // Of two keys in one family, the error points at the later use.
+    if (use?.family === family) return describeCollision(use, ownUse, null)
+    if (use) return describeCollision(ownUse, use, use.family)
   }
   return null
 }
@@ -180,8 +194,9 @@ function describeCollision(
   }
 }
 
+/** Tells whether two uses of one resource exclude each other. */
 function collide(a: ResourceUse, b: ResourceUse): boolean {
-  if (a === b || a.resource !== b.resource) return false
+  if (a === b) return false
   const mayShare = a.group !== undefined && a.group === b.group && a.key === b.key
   const mayBeOneAccount = !a.account || !b.account || a.account === b.account
   return mayBeOneAccount && !mayShare

@@ -10,7 +10,7 @@ import { packagePath } from '../../core/package-path.js'
 import { LockstepCommand } from '../../core/steps/command.js'
 import { closestMatches, formatList } from '../../core/text/format.js'
 import { tryOrNull } from '../../core/try-or-null.js'
-import { findConflict } from './conflicts.js'
+import { findConflict, indexResources } from './conflicts.js'
 import {
   hideFromChildren,
   PASSWORD_SOURCE_PATTERN,
@@ -138,6 +138,7 @@ export function parseSettings(
   }
   const names = [...families.keys()]
   const wellFormed = [...families.values()].filter((family) => 'members' in family)
+  const resources = indexResources(wellFormed)
 
   return {
     names,
@@ -153,7 +154,7 @@ export function parseSettings(
         )
       }
       if (family instanceof LockstepError) throw family
-      const conflict = findConflict(family, wellFormed)
+      const conflict = findConflict(family, resources)
       if (conflict) throw yaml.errorAt(['families', family.name, conflict.key], conflict.message)
       const neighbors = wellFormed.filter(
         (candidate) => candidate !== family && haveCommonCluster(family, candidate),
