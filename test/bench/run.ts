@@ -4,13 +4,18 @@
 import { deepEqual, equal, ok } from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { type RunningProgram, spawnProgram } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
 import { readSecretValue } from '../harness/read-secret.js'
-import { onHsmRequest, type RunningFleet, simulate } from '../harness/simulator.js'
+import {
+  countAwsListings,
+  onHsmRequest,
+  type RunningFleet,
+  simulate,
+} from '../harness/simulator.js'
 
 const HSM_MS = 100
 const AWS_MS = 50
@@ -27,15 +32,21 @@ const STANDBY = 'eu-west-1'
  */
 const DOWNTIME_LIMIT_MS = 2 * HSM_MS + AWS_MS
 
+/** How long a slow `before-change` takes. After five seconds, lockstep confirms its lease again. */
+const SLOW_HOOK_SECONDS = 5.5
+
+const DEBIAN_AWS_CLI = '/usr/bin/aws'
+
 /**
- * The path of the AWS CLI. The target is set for Debian's package, which an `aws` earlier on the
- * PATH would hide.
+ * The AWS CLI. The target is set for Debian's package, so the `aws` on the PATH is the second
+ * choice.
  */
-const AWS_CLI = process.env['AWS_CLI'] ?? '/usr/bin/aws'
+const AWS_CLI = process.env['AWS_CLI'] ?? (existsSync(DEBIAN_AWS_CLI) ? DEBIAN_AWS_CLI : 'aws')
 
 const ADMIN_PASSWORD = 'TEST-admin-1'
 const OLD_PASSWORD = 'TEST-old-1'
 const ROTATE = 'rotate start --yes --new-password env:NEW'
+const MARK_STOPPED = 'touch stopped-$LOCKSTEP_REGION'
 
 /**
  * The script that an operator would write instead of using lockstep. It goes Region by Region too,
@@ -79,20 +90,23 @@ for cluster in ${clusterId(0, 1)} ${clusterId(0, 2)}; do
 done`
 
 /**
- * A module that Node preloads into lockstep to save its peak memory, which doesn't include AWS's
- * utilities.
+ * A module that Node preloads into lockstep to save its peak memory and its CPU time. Neither
+ * includes AWS's utilities.
  */
-const SAVE_MEMORY = `data:text/javascript,import fs from 'node:fs';
-process.on('exit', () => fs.writeFileSync('memory', fs.readFileSync('/proc/self/status')))`
+const SAVE_USAGE = `data:text/javascript,import fs from 'node:fs';
+process.on('exit', () => fs.writeFileSync('memory', fs.readFileSync('/proc/self/status')));
+process.on('exit', () => fs.writeFileSync('cpu', JSON.stringify(process.cpuUsage())))`
 
 process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
 console.log(`Three Regions, ${HSM_MS} ms for an HSM operation, ${AWS_MS} ms for an AWS call\n`)
 const rotationMs = await benchRotation()
+await benchSlowDowntime()
 await benchFailover(rotationMs)
 await benchSignal(rotationMs)
 await benchRecovery(rotationMs, 'failover')
 await benchRecovery(rotationMs, 'resume')
 await benchCheck()
+await benchCheckOfSharedClusters()
 await benchCheckOfKeys()
 await benchUsersList()
 await benchKeysSync()
@@ -110,10 +124,7 @@ async function benchRotation(): Promise<number> {
   // They take turns, so that other work on this host slows both.
   for (let round = 0; round < ROUNDS; round++) {
     rotations.push(await timeRotation(lockstepFleet))
-    const outages = REGIONS.map((region) => ({
-      from: takeHookTime(lockstepFleet, 'stopped', region),
-      to: takeHookTime(lockstepFleet, 'started', region),
-    }))
+    const outages = takeOutages(lockstepFleet)
     downtimes.push(Math.max(...outages.map(({ from, to }) => to - from)))
     for (const { from: at } of outages) {
       const stopped = outages.filter(({ from, to }) => from <= at && at < to)
@@ -137,6 +148,28 @@ async function benchRotation(): Promise<number> {
     )
   else console.log(`rotation: not measured, because ${AWS_CLI} doesn't run. Set AWS_CLI.`)
   return median(rotations)
+}
+
+/**
+ * Measures the downtime under less favorable assumptions: `before-change` is slow, as a real one
+ * is, and `cluster hsm-info` takes as long as any other command. The hook's own time doesn't count.
+ */
+async function benchSlowDowntime(): Promise<void> {
+  await using fleet = await startFleet({
+    beforeChange: `sleep ${SLOW_HOOK_SECONDS} && ${MARK_STOPPED}`,
+    behaviour: { cliHsmInfoAsksHsms: true },
+  })
+  const downtimes = []
+  for (let round = 0; round < ROUNDS; round++) {
+    await timeRotation(fleet)
+    downtimes.push(Math.max(...takeOutages(fleet).map(({ from, to }) => to - from)))
+  }
+  printTime(
+    'downtime, slow hook and hsm-info, against the limit',
+    median(downtimes),
+    DOWNTIME_LIMIT_MS,
+    4,
+  )
 }
 
 /** Times a failover, and how much longer `status` takes while a Region is lost. */
@@ -212,6 +245,40 @@ async function benchCheck(): Promise<void> {
   const ms = await timeLogins(fleet, 'check --no-keys', 50 * 6)
   printSpeed('check of 50 families, against 50 times one', ms, 50 * median(singles), 4)
   printMemory(fleet, 300)
+}
+
+/** Compares checks of 1, 30 and 300 families that share three clusters. */
+async function benchCheckOfSharedClusters(): Promise<void> {
+  // An HSM works on one request at a time, so the wait for it would hide lockstep's own costs.
+  await using oneFamily = await startFleet({ hsmMs: 0 })
+  await using small = await startFleet({ hsmMs: 0, users: 30, hasFamilyPerUser: true })
+  await using large = await startFleet({ hsmMs: 0, users: 300, hasFamilyPerUser: true })
+  const one = await measureCheck(oneFamily, 1)
+  const few = await measureCheck(small, 30)
+  const many = await measureCheck(large, 300)
+  printTime('check of 300 on shared clusters, against 10 × 30', many.ms, 10 * few.ms, 1.2)
+  printTime('  CPU time, without the utilities', many.cpuMs, 10 * few.cpuMs, 1.2)
+  printRow(
+    "  AWS's listings, against a check of one family",
+    String(many.listings),
+    `≤ ${one.listings}`,
+    many.listings <= one.listings,
+  )
+  printMemory(large, 300)
+  console.log('  in these checks, the HSMs answer at once')
+}
+
+/** Measures a check of all families, in which each HSM must accept this many users. */
+async function measureCheck(fleet: RunningFleet, users: number) {
+  let ms = 0
+  const listings = await countAwsListings(async () => {
+    ms = await timeUntilExit(startLockstep(fleet, 'check'))
+  })
+  ok(listings > 0, 'no listing was counted')
+  for (const { logins = {} } of (await fleet.state({ counters: true })).hsms)
+    equal(Object.values(logins).filter((counts) => counts.ok > 0).length, users)
+  const { user, system } = JSON.parse(readFileSync(join(fleet.dir, 'cpu'), 'utf8'))
+  return { ms, listings, cpuMs: (user + system) / 1000 }
 }
 
 /**
@@ -379,7 +446,8 @@ async function countLogins(fleet: RunningFleet): Promise<number[]> {
 
 /**
  * Starts a simulator, and writes lockstep.yaml to its folder. `hsms` is for each cluster, only the
- * source has `keys`, and every cluster has `clonedKeys`.
+ * source has `keys`, and every cluster has `clonedKeys`. Each of `families` has its own clusters,
+ * on which `hasFamilyPerUser` adds a family for each further user.
  */
 async function startFleet({
   families = 1,
@@ -389,6 +457,10 @@ async function startFleet({
   keys = 0,
   clonedKeys = 0,
   hsmType = 'hsm2m.medium',
+  hasFamilyPerUser = false,
+  hsmMs = HSM_MS,
+  beforeChange = MARK_STOPPED,
+  behaviour = {},
 } = {}): Promise<RunningFleet> {
   const simulated = range(families).map((family) => ({
     name: `family${family}`,
@@ -408,25 +480,34 @@ async function startFleet({
   }))
   const secrets = []
   const familySettings: Record<string, object> = {}
-  for (const { name, clusters } of simulated) {
+  for (const { name: firstName, clusters } of simulated) {
     const [source, ...destinations] = clusters.map(
       (cluster) => `${cluster.region}/${cluster.clusterId}`,
     )
-    familySettings[name] = { source, destinations }
-    const value = { username: 'app0', password: OLD_PASSWORD }
-    for (const region of REGIONS)
-      secrets.push({ region, name: `lockstep/${name}` }, { region, name: `hsm/${name}`, value })
+    for (const user of range(hasFamilyPerUser ? users : 1)) {
+      const username = `app${user}`
+      const name = user === 0 ? firstName : `${firstName}-${username}`
+      const state = `secretsmanager:lockstep/${name}`
+      familySettings[name] = { source, destinations, users: [username], state }
+      const value = { username, password: OLD_PASSWORD }
+      for (const region of REGIONS)
+        secrets.push({ region, name: `lockstep/${name}` }, { region, name: `hsm/${name}`, value })
+    }
   }
   const defaults = {
-    users: ['app0'],
     'admin-password': 'env:ADMIN',
-    state: 'secretsmanager:lockstep/{family}',
     secret: 'hsm/{family}',
-    'before-change': 'touch stopped-$LOCKSTEP_REGION',
+    'before-change': beforeChange,
     'after-change': 'touch started-$LOCKSTEP_REGION',
   }
-  const latencies = { latencyMs: HSM_MS, awsDelayMs: AWS_MS }
-  const fleet = await simulate({ version: 1, families: simulated, secrets, ...latencies })
+  const latencies = { latencyMs: hsmMs, awsDelayMs: AWS_MS }
+  const fleet = await simulate({
+    version: 1,
+    families: simulated,
+    secrets,
+    behaviour,
+    ...latencies,
+  })
   const settings = JSON.stringify({ defaults, families: familySettings })
   writeFileSync(join(fleet.dir, 'lockstep.yaml'), settings, { mode: 0o600 })
   return fleet
@@ -441,7 +522,7 @@ function clusterId(family: number, index: number): string {
 }
 
 function startLockstep(fleet: RunningFleet, line: string, env = {}): RunningProgram {
-  const args = ['--import', SAVE_MEMORY, projectPath('bin/run.js'), ...line.split(' ')]
+  const args = ['--import', SAVE_USAGE, projectPath('bin/run.js'), ...line.split(' ')]
   return start(fleet, process.execPath, args, env)
 }
 
@@ -456,6 +537,14 @@ async function timeUntilExit({ ended }: RunningProgram): Promise<number> {
   const { exitCode, stdout, stderr } = await ended
   equal(exitCode, 0, stdout + stderr)
   return performance.now() - startedAt
+}
+
+/** Returns for each Region when `before-change` ended, and when `after-change` ran. */
+function takeOutages(fleet: RunningFleet): { from: number; to: number }[] {
+  return REGIONS.map((region) => ({
+    from: takeHookTime(fleet, 'stopped', region),
+    to: takeHookTime(fleet, 'started', region),
+  }))
 }
 
 /** Returns when a hook has touched its file, and removes that for the next run. */

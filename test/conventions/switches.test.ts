@@ -93,6 +93,7 @@ for (const [utility, variant] of [
       cliLineEditor: 'asks-cursor',
       cliTwoLoginsPrompt: 'default',
       cliSerialNumbers: 'equal',
+      cliHsmInfoAsksHsms: true,
       cliWrongPasswordCounts: 'one-hsm',
       cliLogNoise: 1,
     },

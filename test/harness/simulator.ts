@@ -1,4 +1,6 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { mkdtemp, rm } from 'node:fs/promises'
+import type { IncomingMessage } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseFault } from '../../src/simulator/cli/fault.js'
@@ -98,4 +100,17 @@ export function onHsmRequest(listener: (operation: Operation) => void): Disposab
       ConnectionFaults.prototype.trigger = trigger
     },
   }
+}
+
+/** Runs `work`, and counts the pages of clusters, backups and Regions that simulators are asked for. */
+export async function countAwsListings(work: () => Promise<unknown>): Promise<number> {
+  let count = 0
+  function onRequest(message: unknown): void {
+    const { headers, url } = (message as { request: IncomingMessage }).request
+    if (/DescribeClusters|DescribeBackups|listRegions/.test(`${headers['x-amz-target']} ${url}`))
+      count += 1
+  }
+  subscribe('http.server.request.start', onRequest)
+  await work().finally(() => unsubscribe('http.server.request.start', onRequest))
+  return count
 }

@@ -128,6 +128,8 @@ const CLI_SWITCHES = {
   cliPartialFailure: z.enum(['one-refusal', 'count']).default('one-refusal'),
   /** The result of a login that only some HSMs accept. */
   cliLoginRefusedByOne: z.enum(['failure', 'success']).default('failure'),
+  /** Whether `cluster hsm-info` waits for each HSM, or shows what it learned when it connected. */
+  cliHsmInfoAsksHsms: z.boolean().default(false),
   /** Whether `cluster hsm-info` lists an HSM whose connection was lost. */
   cliLostInHsmInfo: z.enum(['left-out', 'listed']).default('left-out'),
   /** Whether `quorum token-sign list-quorum-values` fails if an HSM's connection was lost. */

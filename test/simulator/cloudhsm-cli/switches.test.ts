@@ -97,6 +97,16 @@ describe('switches of CloudHSM CLI', () => {
   })
 
   test.each([
+    false,
+    true,
+  ])('cliHsmInfoAsksHsms %s decides whether cluster hsm-info sends a request', async (cliHsmInfoAsksHsms) => {
+    await start({ cliHsmInfoAsksHsms })
+    await cli.run(`cluster hsm-info --cluster-id ${A}`, {})
+    const [hsm] = (await cli.sim.state({ counters: true })).hsms
+    expect(hsm?.operations?.e2e).toBe(cliHsmInfoAsksHsms ? 1 : undefined)
+  })
+
+  test.each([
     'stdout',
     'stderr',
   ] as const)('cliPromptStream %s asks for a password without a terminal', async (cliPromptStream) => {

@@ -60,7 +60,10 @@ export const hsmInfoCommand: CliCommand = {
   about: 'Describe the hardware of the HSMs in the cluster',
   options: [CLUSTER_ID],
   run: async (program, values) => {
-    const { hellos } = await program.connectToRead(values['cluster-id'])
+    const cluster = await program.connectToRead(values['cluster-id'])
+    // `e2e` does nothing on an HSM, but takes as long as any other request.
+    if (program.settings.cliHsmInfoAsksHsms) await cluster.send({ op: 'e2e' })
+    const { hellos } = cluster
     if (hellos.length === 0) throw fatalError(CLI_TEXTS.disconnected)
     const isShared = program.settings.cliSerialNumbers === 'equal'
     program.hsmInfoAnswers += 1
