@@ -3,6 +3,7 @@ import type { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import type { SNSClient } from '@aws-sdk/client-sns'
 import type { RegionName } from '../core/ids.js'
 import { shellQuote } from '../core/text/format.js'
+import type { ListingCache } from './listing-cache.js'
 
 /**
  * The AWS identity that signs requests. Without a profile, the environment decides, as it does for
@@ -29,6 +30,8 @@ export interface AwsScope extends Identity {
  * too.
  */
 export interface Aws {
+  /** The lists of clusters, backups and Regions that the families of `status` or `check` share. */
+  readonly listingCache: ListingCache
   /** The lost Regions that haven't answered in time, and that this command no longer waits for. */
   readonly timedOutRegions: ReadonlySet<RegionName>
   /** Adds a lost Region to `timedOutRegions`. */

@@ -12,7 +12,7 @@ import { sha256Hex } from '../core/sha256.js'
 import { sanitizeUntrusted } from '../core/text/printable.js'
 import { tryOrNull } from '../core/try-or-null.js'
 import { accountOf } from './arn.js'
-import { type Aws, type AwsScope, sanitizeAwsName } from './aws.js'
+import { type Aws, type AwsScope, sanitizeAwsName, scopeKey } from './aws.js'
 import { awsError, timeoutSignal } from './errors.js'
 
 /** A backup as `DescribeBackups` reports it. */
@@ -51,18 +51,21 @@ export async function describeClusters(
   aws: Aws,
   scope: AwsScope,
   limitMs?: number,
-): Promise<Cluster[]> {
+): Promise<readonly Cluster[]> {
   const { paginateDescribeClusters } = await import('@aws-sdk/client-cloudhsm-v2')
   try {
     const client = await aws.cloudHsm(scope)
+    // The limit includes the wait for another family's listing.
     const abortSignal = limitMs === undefined ? undefined : timeoutSignal(limitMs)
-    const clusters: Cluster[] = []
-    for await (const page of paginateDescribeClusters({ client }, {}, { abortSignal })) {
-      // If a missing list counted as empty, clusters would seem to be deleted.
-      if (page.Clusters === undefined) throw new Error('The response has no list of clusters.')
-      clusters.push(...page.Clusters.map((cluster) => toCluster(cluster, scope)))
-    }
-    return clusters.filter((cluster) => !isDeleted(cluster))
+    return await aws.listingCache.get('clusters', scopeKey(scope), async () => {
+      const clusters: Cluster[] = []
+      for await (const page of paginateDescribeClusters({ client }, {}, { abortSignal })) {
+        // If a missing list counted as empty, clusters would seem to be deleted.
+        if (page.Clusters === undefined) throw new Error('The response has no list of clusters.')
+        clusters.push(...page.Clusters.map((cluster) => toCluster(cluster, scope)))
+      }
+      return clusters.filter((cluster) => !isDeleted(cluster))
+    })
   } catch (error) {
     throw awsError(error, 'DescribeClusters', scope)
   }
@@ -73,17 +76,19 @@ export async function describeClusters(
  * is no overall time limit, only one per page, because years of daily backups fill many pages.
  * @throws {LockstepError} one of the `AWS_` codes, or `INTERRUPTED`
  */
-export async function describeBackups(aws: Aws, scope: AwsScope): Promise<Backup[]> {
+export async function describeBackups(aws: Aws, scope: AwsScope): Promise<readonly Backup[]> {
   const { paginateDescribeBackups } = await import('@aws-sdk/client-cloudhsm-v2')
   try {
-    const client = await aws.cloudHsm(scope)
-    const backups: Backup[] = []
-    for (const isShared of [false, true]) {
-      const request = isShared ? { Shared: true } : {}
-      for await (const { Backups = [] } of paginateDescribeBackups({ client }, request))
-        backups.push(...Backups.map((awsBackup) => toBackup(awsBackup, scope.region, isShared)))
-    }
-    return distinctBy(backups, ({ backupId }) => backupId)
+    return await aws.listingCache.get('backups', scopeKey(scope), async () => {
+      const client = await aws.cloudHsm(scope)
+      const backups: Backup[] = []
+      for (const isShared of [false, true]) {
+        const request = isShared ? { Shared: true } : {}
+        for await (const { Backups = [] } of paginateDescribeBackups({ client }, request))
+          backups.push(...Backups.map((awsBackup) => toBackup(awsBackup, scope.region, isShared)))
+      }
+      return distinctBy(backups, ({ backupId }) => backupId)
+    })
   } catch (error) {
     throw awsError(error, 'DescribeBackups', scope)
   }

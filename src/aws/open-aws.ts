@@ -9,6 +9,7 @@ import type { Io } from '../core/io/io.js'
 import { type Aws, type AwsScope, scopeKey } from './aws.js'
 import { AwsConnections } from './connections.js'
 import { awsError, timeoutSignal } from './errors.js'
+import { ListingCache } from './listing-cache.js'
 import { type AwsService, findEndpoint } from './profiles.js'
 import { regionsInPartition } from './regions.js'
 import { SignIn } from './sign-in.js'
@@ -34,6 +35,7 @@ export function openAws(io: Io): Aws {
 
 /** Implements `Aws` with the AWS SDK. */
 class SdkAws implements Aws {
+  readonly listingCache = new ListingCache()
   readonly timedOutRegions = new Set<RegionName>()
   readonly #connections: AwsConnections
   readonly #signIn: SignIn

@@ -1,5 +1,6 @@
 // The `check` command: checks each Region, then compares the Regions, and sums up the findings.
 
+import { isDeepStrictEqual } from 'node:util'
 import { accountOf } from '../aws/arn.js'
 import { fetchCallers } from '../aws/aws.js'
 import {
@@ -60,7 +61,7 @@ import { readSecrets } from '../family/secrets/published-secret.js'
 import type { TargetId } from '../hsm/api/target.js'
 import { canLogIn, rowsByUser } from '../hsm/users/listed-users.js'
 import { checkBackups, type RestorePoint } from './backups.js'
-import { checkRegion } from './check-region.js'
+import { checkRegion, type RegionCheckRequest } from './check-region.js'
 import {
   checkedCondition,
   observationsOfChecks,
@@ -257,7 +258,7 @@ async function runChecks(
   await familyFindings.catchAsFinding(() => requireDistinctAddresses(clusters))
   const checked = await settleAll(
     answers.map(({ name, clusters: listed }) =>
-      checkRegion(family, name, { ...options, skip, listed, peers: clusters }),
+      checkRegionAndRelist(family, name, { ...options, skip, listed, peers: clusters }),
     ),
   )
   throwIfInterrupted(io.signal)
@@ -295,6 +296,25 @@ async function runChecks(
     status,
     restorePoints: restorePoints.flat(),
   }
+}
+
+/**
+ * Checks a Region. If an HSM seems to be missing, extra or unreachable, this asks AWS again, and
+ * repeats the check if the answer differs. The first list may be minutes old, since families share
+ * it, and AWS may have replaced an HSM meanwhile.
+ */
+async function checkRegionAndRelist(
+  family: FamilyContext,
+  name: RegionName,
+  request: RegionCheckRequest,
+): Promise<RegionHealth> {
+  const health = await checkRegion(family, name, request)
+  if (!health.findings.has('HSM_UNREACHABLE', 'CLUSTER_UNUSABLE')) return health
+  const listed = await catchExpected(family.listClustersAfresh(name))
+  if (isDeepStrictEqual(listed, request.listed)) return health
+  // --retry allows one more try of a refused password, which any session so far may have used up.
+  const hadSession = health.listings.length > 0
+  return checkRegion(family, name, { ...request, listed, retry: !hadSession && request.retry })
 }
 
 /**

@@ -63,6 +63,7 @@ export default class Check extends FamilyCommand {
 
   async run(): Promise<CheckReport> {
     const { args, flags } = await this.parse(Check)
+    this.aws.listingCache.enable()
     const selectedFamilies = await this.openFamilies(args.family)
     // The check's role can change nothing, so the steps don't repeat it.
     this.io.configure({ globalFlags: { ...this.io.globalFlags, 'role-name': undefined } })

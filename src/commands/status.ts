@@ -21,6 +21,7 @@ export default class ShowStatus extends FamilyCommand {
 
   async run(): Promise<StatusReport> {
     const { args, flags } = await this.parse(ShowStatus)
+    this.aws.listingCache.enable()
     const report = await readStatusReport(await this.openFamilies(args.family))
     const { families, errors } = report
     this.io.note(...errors.flatMap((error) => [...renderError(error), '']))

@@ -204,7 +204,11 @@ async function searchAsIdentity(
 ): Promise<RegionListing[]> {
   const [home] = scopes
   const namedRegions = [...scopes.map(({ region }) => region), ...(search.regions ?? [])]
-  const enabledRegions = search.regions ?? (await catchExpected(aws.listEnabledRegions(home)))
+  const enabledRegions =
+    search.regions ??
+    (await catchExpected(
+      aws.listingCache.get('regions', scopeKey(home), () => aws.listEnabledRegions(home)),
+    ))
   if (enabledRegions instanceof LockstepError)
     return [{ region: home.region, error: enabledRegions }]
 

@@ -13,8 +13,9 @@ import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { widenFailovers } from '../family/next-step/widen-failovers.js'
-import { readFamily } from '../family/regions/read-family.js'
-import type { Status } from '../family/regions/status.js'
+import { type FamilySnapshot, readFamily } from '../family/regions/read-family.js'
+import { type RegionsByName, readableRegions } from '../family/regions/region.js'
+import type { ClusterStatus, Status } from '../family/regions/status.js'
 import { computeStatus } from '../family/regions/status.js'
 
 /** A family's status, with its one next step. */
@@ -67,6 +68,37 @@ export async function readStatus(
   family: FamilyContext,
   requestedSkip = Skip.NOTHING,
 ): Promise<StatusWithStep> {
-  const { allRegions, skip } = await readFamily(family, requestedSkip)
+  const snapshot = await readFamily(family, requestedSkip)
+  const { skip } = snapshot
+  const allRegions = await relistUnexpectedHsms(family, snapshot)
   return { ...computeStatus(family, allRegions, skip), next: nextStep(family, allRegions, skip) }
+}
+
+/**
+ * Returns the Regions, with a fresh list of clusters for each that seems to have a missing or extra
+ * HSM. Families share AWS's lists, so the first one may be older than the family's state.
+ */
+async function relistUnexpectedHsms(
+  family: FamilyContext,
+  { allRegions, skip }: FamilySnapshot,
+): Promise<RegionsByName> {
+  const names = computeStatus(family, allRegions, skip)
+    .regions.filter(({ clusters }) => clusters.some(hasUnexpectedHsms))
+    .map(({ region }) => region)
+  const relisted = new Map(allRegions)
+  for (const region of readableRegions(allRegions)) {
+    if (!names.includes(region.name) || skip.lost.includes(region.name)) continue
+    const clusters = await catchExpected(family.listClustersAfresh(region.name))
+    relisted.set(
+      region.name,
+      clusters instanceof LockstepError ? clusters : { ...region, clusters },
+    )
+  }
+  return relisted
+}
+
+/** Tells whether a cluster lacks HSMs although it isn't cold, or has others than were verified. */
+function hasUnexpectedHsms({ role, hsms, joined, verified }: ClusterStatus): boolean {
+  if (hsms.length === 0) return role !== 'cold'
+  return joined.length > 0 || hsms.length < (verified?.hsms.length ?? 0)
 }

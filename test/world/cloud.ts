@@ -1,6 +1,7 @@
 import { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import type { Aws } from '../../src/aws/aws.js'
+import { ListingCache } from '../../src/aws/listing-cache.js'
 import type { RegionName } from '../../src/core/ids.js'
 import { AwsError } from '../../src/simulator/aws/call.js'
 import { CLOUDHSM } from '../../src/simulator/aws/cloudhsm.js'
@@ -86,6 +87,7 @@ export class Cloud {
   open(process: Process): Aws {
     const timedOutRegions = new Set<RegionName>()
     return {
+      listingCache: new ListingCache(),
       timedOutRegions,
       markTimedOut: (region) => timedOutRegions.add(region),
       cloudHsm: async ({ region }) => this.#client(CloudHSMV2Client.prototype, process, region),

@@ -175,7 +175,7 @@ export class FamilyContext {
 
   /**
    * Fetches the family's clusters in a Region from AWS, in the order of `members`. Every call asks
-   * AWS again.
+   * AWS again, unless the command has enabled the `ListingCache`.
    * @throws {LockstepError} `CLUSTER_NOT_FOUND`, also for a deleted cluster
    */
   async listClusters(region: RegionName): Promise<readonly Cluster[]> {
@@ -193,6 +193,13 @@ export class FamilyContext {
         command: new LockstepCommand('clusters list', { region, profile: member.profile }),
       })
     })
+  }
+
+  /** Lists a Region's clusters as `listClusters` does, but never takes them from the cache. */
+  listClustersAfresh(region: RegionName): Promise<readonly Cluster[]> {
+    for (const member of this.settings.members.filter((member) => member.region === region))
+      this.aws.listingCache.forget('clusters', scopeKey(member))
+    return this.listClusters(region)
   }
 
   /** Returns every cluster that `listClusters` last saw, including those outside the family. */

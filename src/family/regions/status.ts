@@ -147,7 +147,7 @@ interface LeaseStatus {
 type RecordedStatus = Omit<RegionStatus, 'condition' | 'secretErrors'>
 
 /** What was last seen on a cluster. */
-interface ClusterStatus {
+export interface ClusterStatus {
   readonly clusterId: ClusterId
   readonly role: ClusterSettings['role']
   /** The HSMs that AWS lists now. A cold cluster has none. */
