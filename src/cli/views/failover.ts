@@ -147,8 +147,7 @@ function verdictOnFailback(failbacks: readonly FailbackResult[], count: number):
     if (count > 1) return verdictOnBatch('Failed back', failbacks, count, ended)
     return { tone: 'failed', text: 'Paused the failback. Leave the traffic where it is.' }
   }
-  const returned = formatList([...new Set(ended.flatMap((failback) => failback.returned))])
-  const text = `Failed back${returned && ` to ${returned}`}`
+  const text = describeEnded(ended)
   if (ended.some(({ findings }) => readinessOf(findings) !== 'ready'))
     return { tone: 'warning', text: `${text}, with work left to do` }
   const advice = ended.every(listReturned)
@@ -157,11 +156,20 @@ function verdictOnFailback(failbacks: readonly FailbackResult[], count: number):
   return { tone: 'ok', text: text + advice }
 }
 
+function describeEnded(failbacks: readonly FailbackResult[]): string {
+  const returned = formatList([...new Set(failbacks.flatMap((failback) => failback.returned))])
+  const givenUp = formatList([...new Set(failbacks.flatMap((failback) => failback.givenUp))])
+  if (givenUp === '') return `Failed back to ${returned}`
+  return returned ? `Gave up ${givenUp}, and failed back to ${returned}` : `Gave up ${givenUp}`
+}
+
 function cellsOfFailback(failback: FailbackResult): Text[] {
   const { outcome, changed, error, change, returned } = failback
   if (outcome === 'up-to-date') return ['not failed over']
   if (error || !changed)
     return [paint('warning', "don't move it yet"), '-', describeCopies(failback)]
+  if (returned.length === 0)
+    return [listWorkingRegions(failback) || '-', '-', describeCopies(failback) || '-']
   const wasSet = returned.some((region) => change?.converged.includes(region))
   const hasUnusable = returned.some((region) => hasUnusableCluster(failback, region))
   const wasCompared = failback.regions.some(({ keys }) => keys !== null)

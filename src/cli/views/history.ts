@@ -58,7 +58,10 @@ export function historyTable(history: readonly HistoryEntry[], inFull: boolean):
   return new Table(['When (UTC)', 'What', 'Result', 'By', 'Reason'], rows)
 }
 
-function describeEntry({ kind, regions, isGiven }: HistoryEntry, inFull: boolean): string {
+function describeEntry({ kind, regions, givenUp, isGiven }: HistoryEntry, inFull: boolean): string {
+  if (givenUp && regions?.length)
+    return `failback to ${formatList(regions)}, gave up ${formatList(givenUp)}`
+  if (givenUp) return `gave up ${formatList(givenUp)}`
   if (regions) return `${KIND_LABELS[kind]} ${formatList(regions)}`
   if (inFull && kind === 'rotate' && isGiven !== undefined)
     return `rotation to a ${isGiven ? 'given' : 'generated'} password`

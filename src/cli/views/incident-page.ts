@@ -112,7 +112,9 @@ function verdictHeading(families: (readonly FamilyRecord[])[]): Headline {
       `This record has no completed failback of ${namesOf(stillFailedOver)} to ${lost}`,
     )
   const failbacks = families.flat().filter(hasEndedOutage)
-  const text = `${namesOf(failbacks)} recovered from the loss of ${lost}`
+  const givenUp = formatList([...new Set(families.flat().flatMap((result) => result.givenUp))])
+  const recovery = `${namesOf(failbacks)} recovered from the loss of ${lost}`
+  const text = givenUp ? `${recovery}, and gave up ${givenUp}` : recovery
   return failbacks.every(({ outcome }) => outcome === 'done')
     ? new Headline('ok', text)
     : new Headline('warning', `${text}, with work left to do`)
@@ -127,11 +129,12 @@ function problemsOfFamily(family: string, runs: readonly RunRecord[]): Marked[] 
   const sentences = runs.flatMap(({ command, families }, index) => {
     const result = families.find((record) => record.family === family)
     if (result === undefined) return []
-    const { interrupted, keys, outcome } = result
+    const { interrupted, givenUp, keys, outcome } = result
     const run = `${command} (command ${index + 1})`
     const change = interrupted === 'rotate' ? 'rotation' : interrupted
     return [
       change && `A ${change} was interrupted.`,
+      givenUp.length > 0 && `The ${run} gave up ${formatList(givenUp)}.`,
       ...[...groupBy(keys, ({ to, result }) => `${to} ${result}`).values()].map((group) => {
         const [{ to, result }] = group
         const labels = shortenList(

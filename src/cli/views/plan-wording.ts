@@ -40,8 +40,7 @@ export function planHeadline(plan: PlanSummary): string {
 export function batchHeadline(plans: readonly PlanSummary[]): string {
   const [first] = plans
   if (first === undefined || first.kind === 'failover') return 'Fail over'
-  const returning = formatList([...new Set(plans.flatMap((plan) => plan.returning))])
-  if (first.kind === 'failback') return `Fail back${returning && ` to ${returning}`}`
+  if (first.kind === 'failback') return failbackHeadline(plans)
   return `${first.kind === 'rotate' ? 'Rotate' : 'Resume'} ${plans.length} families`
 }
 
@@ -79,6 +78,13 @@ export function planQuestion(
   const verb = unblockedPlans[0] ? verbOf(unblockedPlans[0]) : VERBS.failover
   const takesOver = unblockedPlans.some((plan) => plan.takesOver.length > 0)
   return takesOver ? `Take over from the other run, and ${verb}?` : `${capitalize(verb)}?`
+}
+
+function failbackHeadline(plans: readonly PlanSummary[]): string {
+  const returning = formatList([...new Set(plans.flatMap((plan) => plan.returning))])
+  const givenUp = formatList([...new Set(plans.flatMap((plan) => plan.givenUp))])
+  if (givenUp === '') return `Fail back to ${returning}`
+  return returning ? `Fail back to ${returning}, and give up ${givenUp}` : `Give up ${givenUp}`
 }
 
 function verbOf({ kind, finishes, restartsAll }: PlanSummary): string {

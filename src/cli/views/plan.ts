@@ -222,6 +222,10 @@ function warningsOn(plan: PlanSummary): Marked[] {
   )
   if (blocker) return blockers.map(({ text }) => problem('failed', text.headline))
   return warnings(
+    ...plan.givenUp.map(
+      (region) =>
+        `This gives up ${region}, which lockstep.yaml no longer names, and any key that is only there`,
+    ),
     ...describeNotes(notes),
     wait && describePlannedWait(wait),
     ...takesOver.map((holder) => `This takes over from ${holder}, which may still be running`),

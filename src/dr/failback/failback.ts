@@ -20,7 +20,7 @@ import type { FailbackAction } from '../../family/next-step/advice.js'
 import { widenFailovers } from '../../family/next-step/widen-failovers.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { readRegionsWaitingForLost } from '../../family/regions/read-family.js'
-import { lostRegions, outageOf, readableRegions } from '../../family/regions/region.js'
+import { lostRegions, outageOf, type Region, readableRegions } from '../../family/regions/region.js'
 import { computeStatus, type Status, unfinishedKindIn } from '../../family/regions/status.js'
 import {
   type FailedResult,
@@ -28,6 +28,8 @@ import {
   unchangedResult,
 } from '../../family/results/command-result.js'
 import { type Finding, Findings, withNextStep } from '../../family/results/findings.js'
+import type { Outage } from '../../family/state/document.js'
+import { outagesSinceFailback } from '../../family/state/outages.js'
 import type { SyncedKey } from '../../key-sync/sync-keys.js'
 import { confirmBatch, planBatch, replanAndApply } from '../../rotation/batch-plan.js'
 import type { RepairOptions } from '../../rotation/kinds/repair.js'
@@ -47,6 +49,8 @@ export interface FailbackResult extends RecoveryResult {
   readonly isOver: boolean
   /** The Regions that this run has brought back. Empty if it has paused. */
   readonly returned: readonly RegionName[]
+  /** The lost Regions that this run has given up. Empty if it has paused. */
+  readonly givenUp: readonly RegionName[]
   /**
    * Every key that was missing, once for each cluster that lacked it, with what has become of it.
    */
@@ -64,7 +68,7 @@ interface FailbackPlan extends Pick<RecoveryResult, 'lost' | 'interrupted'> {
  * it had to stop them, and ends the outage. If the family has stages, it leaves the working Regions
  * that have the traffic running. Without stages, all Regions must have the same password, so it may
  * stop those too, and its plan warns of that. If the missing keys can't be copied, it pauses, and
- * the family stays failed over.
+ * the family stays failed over. A lost Region that lockstep.yaml no longer names is given up.
  *
  * A dry run lists the missing keys if it can. With `--yes`, nobody reads that list, so a key that was
  * deleted on only some clusters comes back.
@@ -110,7 +114,8 @@ async function planFailback(
   }
   const lost = lostRegions(family.settings, regions)
   const returning = lost.filter((name) => !skip.regions.includes(name))
-  if (lost.length > 0 && returning.length === 0)
+  const givenUp = regionsToGiveUp(family, regions, outage)
+  if (returning.length === 0 && givenUp.length === 0)
     throw new LockstepError(
       'USAGE',
       `you have skipped every Region that ${family.settings.name} has lost`,
@@ -134,10 +139,26 @@ async function planFailback(
     const instruction = "Rebuild it from the other Regions' states:"
     throw new LockstepError(damage.code, damage.text, { instruction, command })
   }
-  const rejoin = new FailbackRejoin(outage, returning, request)
+  const rejoin = new FailbackRejoin(outage, returning, givenUp, request)
   const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, rejoin, action })
   const plan = await planChange(family, kind, { ...request, skip }, allRegions)
   return { plan, rejoin, lost: outage.lost, interrupted: unfinishedKindIn(regions) }
+}
+
+/**
+ * Returns the Regions that were lost since the last failback, and that lockstep.yaml no longer names.
+ * The open outage may lack one of them, since a later failover can name only the family's Regions.
+ */
+function regionsToGiveUp(
+  { settings }: FamilyContext,
+  regions: readonly Region[],
+  outage: Outage,
+): RegionName[] {
+  const lost = regions
+    .filter(({ name }) => !outage.lost.includes(name))
+    .flatMap(({ state }) => outagesSinceFailback(state.document))
+    .flatMap((recorded) => recorded.lost)
+  return [...new Set(lost)].filter((name) => !settings.regions.includes(name))
 }
 
 function notFailedOverResult({ settings }: FamilyContext): FailbackResult {
@@ -147,6 +168,7 @@ function notFailedOverResult({ settings }: FamilyContext): FailbackResult {
     isOver: true,
     lost: [],
     returned: [],
+    givenUp: [],
     interrupted: null,
     change: null,
     regions: [],
@@ -185,6 +207,7 @@ function concludeFailback(
     isOver: status.outage === null && status.state !== 'unknown',
     lost,
     returned: hasEnded ? rejoin.returning : [],
+    givenUp: hasEnded ? rejoin.givenUp : [],
     interrupted,
     change,
     regions,

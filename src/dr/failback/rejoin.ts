@@ -66,6 +66,7 @@ export class FailbackRejoin implements RejoinHandler {
   constructor(
     private readonly outage: Outage,
     readonly returning: readonly RegionName[],
+    readonly givenUp: readonly RegionName[],
     private readonly request: FailbackKeyOptions,
   ) {}
 
@@ -125,9 +126,10 @@ export class FailbackRejoin implements RejoinHandler {
     const { family, caller, request } = run
     const at = isoTime(family.clock.now())
     const attribution = { at, by: new UntrustedText(caller), reason: storedReason(request.reason) }
+    const notReturned = { skipped: request.skip.regions, givenUp: this.givenUp }
     for (const { region } of [...returning, ...remaining]) {
       await region.state.update((draft) => {
-        endOutage(draft, this.outage, request.skip.regions, attribution)
+        endOutage(draft, this.outage, notReturned, attribution)
       })
     }
     // Drop the step that the sync has chosen, since the family was still failed over then.

@@ -82,6 +82,8 @@ const familySchema = z.strictObject({
   outcome: recordedOutcome,
   error: errorSchema.nullable(),
   lost: z.array(z.string()),
+  /** The lost Regions that a failback has given up instead of bringing them back. */
+  givenUp: z.array(z.string()).default([]),
   /** The kind of change that the command has found unfinished, such as `rotate`. */
   interrupted: z.string().nullable(),
   /** Whether a failback has ended the outage, or has found none. */

@@ -32,7 +32,7 @@ type CommandFacts = Omit<
 
 /** A family's result. After an error, it has none of the details. */
 type RecordableResult = CommandResult &
-  Partial<Pick<FailbackResult, 'lost' | 'interrupted' | 'isOver' | 'keys' | 'regions'>>
+  Partial<Pick<FailbackResult, 'lost' | 'givenUp' | 'interrupted' | 'isOver' | 'keys' | 'regions'>>
 
 /** The AWS identities that a run uses for a family: an ARN, or `unknown`, for each Region. */
 export interface CallerIdentities {
@@ -158,6 +158,7 @@ function recordFamily(
     family: result.family,
     ...recordOutcome(result, globalFlags),
     lost: [...lost],
+    givenUp: [...(result.givenUp ?? [])],
     interrupted,
     isOver,
     keys: keys.map(({ label, reference, to, result }) => ({ label, reference, to, result })),

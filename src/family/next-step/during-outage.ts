@@ -81,8 +81,9 @@ function adviceForRemainingRegions(inputs: AdviceInputs): Advice | null {
   return adviceForColdCluster(inputs) ?? (isAnyBroken ? failOverAgain : null)
 }
 
-function reasonToFailBack({ returned, skip, rerunAfterPause }: AdviceInputs): Reason {
+function reasonToFailBack({ returned, skip, status, rerunAfterPause }: AdviceInputs): Reason {
   if (rerunAfterPause?.kind === 'failback') return 'failback-paused'
   if (returned.length > 0) return { type: 'returned', names: returned.map(({ name }) => name) }
-  return skip.lost.length > 0 ? { type: 'lost', names: skip.lost } : 'outage-open'
+  if (skip.lost.length > 0) return { type: 'lost', names: skip.lost }
+  return { type: 'no-longer-named', names: status.outage?.lost ?? [] }
 }

@@ -47,7 +47,6 @@ const SENTENCES = {
   'no-region-left': `${CHECK_NETWORK} Also check which Regions you have named in --lost.`,
   'failover-unfinished': "Fail over again. Start a Region's applications only once it works:",
   'broken-during-outage': "Fail over again, which repairs the Regions that don't work:",
-  'outage-open': 'Fail back, which ends the outage:',
   'failback-paused': 'Fail back again:',
 
   // Keys
@@ -79,7 +78,16 @@ interface Verbatim {
 export type Reason =
   | keyof typeof SENTENCES
   | Named<'new-clusters' | 'keys-by-hand'>
-  | Named<'if-lost' | 'if-also-lost' | 'lost' | 'returned' | 'cold' | 'too-few-hsms' | 'skipped'>
+  | Named<
+      | 'if-lost'
+      | 'if-also-lost'
+      | 'lost'
+      | 'returned'
+      | 'no-longer-named'
+      | 'cold'
+      | 'too-few-hsms'
+      | 'skipped'
+    >
   | Verbatim
 
 /** What a person must do or wait for before an action. */
@@ -120,6 +128,8 @@ function formatReason(reason: Reason): string {
       return `When ${names} ${isOrAre} back, fail back before applications start there:`
     case 'returned':
       return `When ${names} ${isOrAre} stable, fail back before applications start there:`
+    case 'no-longer-named':
+      return `To give up ${names}, which lockstep.yaml no longer names, fail back:`
     case 'cold':
       return `Start ${names}, and keep the applications there stopped meanwhile:`
     case 'too-few-hsms':

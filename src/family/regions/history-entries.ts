@@ -32,6 +32,8 @@ export interface HistoryEntry {
   readonly reason: string | null
   /** The Regions that a failover has lost, or that have returned in a failback. */
   readonly regions?: readonly RegionName[]
+  /** The lost Regions that a failback has given up. Left out if there are none. */
+  readonly givenUp?: readonly RegionName[] | undefined
   /** The generation that a change of the password has chosen. */
   readonly generation?: string
   /** Whether a person gave that password. Left out once the generation is no longer kept. */
@@ -85,13 +87,17 @@ function outageEntries(states: readonly RegionState[]): HistoryEntry[] {
     if (failback === undefined) continue
     // A failback begins a new outage for the Regions that it skips.
     const skipped = allOutages.find(({ at }) => at === failback.at)?.lost ?? []
-    const regions = outage.lost.filter((region) => !skipped.includes(region))
+    const { givenUp } = failback
+    const regions = outage.lost.filter(
+      (region) => !skipped.includes(region) && !givenUp?.includes(region),
+    )
     failbacks.push({
       kind: 'failback',
       ...attributionOf(failback),
       result: endedAt ? 'done' : 'unfinished',
       endedAt,
       regions,
+      givenUp,
     })
   }
   // A Region that only a repeated failover has reached has its own outage, but the same failback.
@@ -102,7 +108,7 @@ function outageEntries(states: readonly RegionState[]): HistoryEntry[] {
  * Returns the latest failback that has ended a copy of an outage. If a failback was killed and
  * repeated, the run that has finished it counts.
  */
-function lastFailback(copies: readonly Outage[]): Attribution | undefined {
+function lastFailback(copies: readonly Outage[]): NonNullable<Outage['ended']> | undefined {
   const ends = copies.flatMap(({ ended }) => (ended?.kind === 'failback' ? ended : []))
   return ends.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).at(-1)
 }

@@ -77,7 +77,13 @@ const outageSchema = attribution.extend({
    * What has ended the outage, or null while it's open. A `failover` ends it by naming other
    * Regions as lost.
    */
-  ended: attribution.extend({ kind: z.enum(['failback', 'failover']) }).nullable(),
+  ended: attribution
+    .extend({
+      kind: z.enum(['failback', 'failover']),
+      /** The lost Regions that lockstep.yaml no longer named at the failback, if there were any. */
+      givenUp: z.array(z.string().refine(isRegionName)).optional(),
+    })
+    .nullable(),
 })
 
 /** The HSMs that refused a login. Left out with CloudHSM CLI, which doesn't tell which did. */

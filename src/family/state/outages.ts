@@ -62,12 +62,13 @@ export function beginOutage(
 /**
  * Ends a Region's open outage at a failback. A returning Region may still have an earlier one,
  * which the `current` outage has replaced while that Region was lost.
- * @param skipped the Regions that the failback has left out. They are the lost ones from now on.
+ * The `skipped` Regions are the lost ones from now on, while those that are `givenUp` have left the
+ * family.
  */
 export function endOutage(
   draft: RegionState,
   current: Outage,
-  skipped: readonly RegionName[],
+  { skipped, givenUp }: Record<'skipped' | 'givenUp', readonly RegionName[]>,
   attribution: Attribution,
 ): void {
   const at = dateAfter(current, attribution.at)
@@ -76,7 +77,12 @@ export function endOutage(
   if (openOutage?.at === at) return
   if (openOutage)
     openOutage.ended = hasLostExactly(openOutage, current.lost)
-      ? { ...attribution, kind: 'failback', at }
+      ? {
+          ...attribution,
+          kind: 'failback',
+          at,
+          ...(givenUp.length > 0 && { givenUp: [...givenUp] }),
+        }
       : { kind: 'failover', at: isoTime(declaredAt(current)), by: current.by }
   if (skipped.length > 0) beginOutage(draft, skipped, { ...attribution, at })
 }

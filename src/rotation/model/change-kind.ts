@@ -110,6 +110,8 @@ export interface ChangeKind {
 export interface RejoinHandler {
   /** The lost Regions that this change brings back. */
   readonly returning: readonly RegionName[]
+  /** The lost Regions that it gives up, because lockstep.yaml no longer names them. */
+  readonly givenUp: readonly RegionName[]
   /** Whether it copies missing keys, if the utility can. */
   readonly copiesKeys: boolean
   /**

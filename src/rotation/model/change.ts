@@ -109,6 +109,8 @@ export interface PlanSummary {
   } | null
   /** The Regions that a failback brings back. */
   readonly returning: readonly RegionName[]
+  /** The lost Regions that a failback gives up. */
+  readonly givenUp: readonly RegionName[]
   /** Whether the run also compares the keys, and offers to copy those that are missing. */
   readonly copiesKeys: boolean
   readonly bakeTimeMs: number

@@ -87,6 +87,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     ),
     risk: riskOf(plan, stages),
     returning: kind.rejoin?.returning ?? [],
+    givenUp: kind.rejoin?.givenUp ?? [],
     copiesKeys:
       Boolean(kind.rejoin?.copiesKeys) && capabilitiesOf(plan.sessions.client.utility).listsKeys,
     bakeTimeMs: bakeTimeOf(settings, kind, plan.desiredPasswords.history),
@@ -119,7 +120,8 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
     workingRegionsToStop(plan, first).length > 0 ? regionNames(first.filter(isStopped)) : []
   const stops = workingRegionsToStop(plan, stages.flat())
   const down = [...skipped, ...stopped]
-  const lost = plan.kind.rejoin?.returning ?? plan.request.skip.lost
+  const { rejoin } = plan.kind
+  const lost = rejoin ? [...rejoin.returning, ...rejoin.givenUp] : plan.request.skip.lost
   const withTraffic = lost.length > 0 ? stops.filter((name) => !lost.includes(name)) : []
   if (withTraffic.length > 0) return { stops: withTraffic, down: lost, hasTraffic: true }
   // No traffic goes to a returning Region yet, so stopping that risks nothing.
