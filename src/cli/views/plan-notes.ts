@@ -62,6 +62,8 @@ function describeNote(note: PlanNote): string | string[] {
       )
     case 'new-cluster':
       return `${formatCluster(note)} is new to this family. Send it no traffic before it has its keys, which a repair doesn't copy.`
+    case 'unchecked-region':
+      return `lockstep won't check the HSMs in ${note.region}, and keys made there stay behind`
     case 'missing-user':
       return describeMissingUser(note)
     case 'switches-user':

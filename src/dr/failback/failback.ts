@@ -21,7 +21,7 @@ import { widenFailovers } from '../../family/next-step/widen-failovers.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { readRegionsWaitingForLost } from '../../family/regions/read-family.js'
 import { lostRegions, outageOf, type Region, readableRegions } from '../../family/regions/region.js'
-import { computeStatus, type Status, unfinishedKindIn } from '../../family/regions/status.js'
+import { computeStatus, unfinishedKindIn } from '../../family/regions/status.js'
 import {
   type FailedResult,
   toCommandResult,
@@ -197,7 +197,7 @@ function concludeFailback(
   const keys = rejoin.syncs.toReversed().flatMap((sync) => sync.keys)
   const findings = [
     ...change.findings,
-    ...(hasEnded ? findingsAfterFailback(plan, rejoin, status) : []),
+    ...(hasEnded ? findingsAfterFailback(plan, rejoin, change) : []),
   ]
   return {
     family,
@@ -225,7 +225,7 @@ function concludeFailback(
 function findingsAfterFailback(
   { family, regions }: PlannedChange,
   { syncs, returning }: FailbackRejoin,
-  status: Status,
+  { status, plan }: ChangeResult,
 ): Finding[] {
   const findings = new Findings(null)
   for (const { region, state } of status.regions) {
@@ -250,6 +250,10 @@ function findingsAfterFailback(
       'NOT_CHECKED',
       "Keys weren't compared, so any that were made during the outage may be missing",
     )
+  for (const note of plan?.notes ?? []) {
+    if (note.type === 'unchecked-region')
+      findings.note('NOT_CHECKED', `lockstep didn't check the HSMs in ${note.region}`)
+  }
   noteColdClusterCost(family.settings, clusters, findings)
   noteUncheckedAppPassword(family.settings, findings)
   return findings.all

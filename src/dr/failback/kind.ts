@@ -1,9 +1,14 @@
 // The change that `dr failback` makes: a repair of the Regions that have returned, and of those
 // that are cold or down. Any other Region may have all the traffic, and is left alone even if it's
 // behind. The exception is a family without stages, whose Regions must all have the same password.
+//
+// With `--no-keys`, it doesn't even contact the HSMs of a Region that it leaves alone. So a host in
+// the returning Region can fail back without a route to the others.
 
 import { LockstepError } from '../../core/errors/errors.js'
+import type { Step } from '../../core/steps/step.js'
 import type { FailbackAction } from '../../family/next-step/advice.js'
+import { toStep } from '../../family/next-step/to-step.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { outageOf } from '../../family/regions/region.js'
 import { isUpToDate } from '../../family/regions/status.js'
@@ -48,6 +53,21 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
         )
       repair.requireReady(context, given)
     },
+    choosePasswords(context, given, confirmed) {
+      const desiredPasswords = repair.choosePasswords(context, given, confirmed)
+      if (rejoin.copiesKeys) return desiredPasswords
+      const byRegion = new Map(desiredPasswords.byRegion)
+      for (const listed of context.regions.filter(hasUnexaminedHsms)) {
+        if (isNeededOnlyForKeys(context, listed, desiredPasswords, options))
+          byRegion.delete(listed.region.name)
+      }
+      return { ...desiredPasswords, byRegion }
+    },
+    // A repair's note on a new cluster is left out, since a failback sees to the keys itself.
+    notes: ({ regions }) =>
+      regions
+        .filter(hasUnexaminedHsms)
+        .map(({ region }) => ({ type: 'unchecked-region', region: region.name })),
     needsNoChange: (context, listed, desiredPasswords) =>
       needsNoChange(context, listed, desiredPasswords, options),
     remedyForUnusableRegion(context, unusable) {
@@ -57,8 +77,8 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
       const otherRegions = context.regions.filter(({ region }) => region.name !== name)
       return familyNextStep({ ...context, regions: otherRegions })
     },
-    // Unlike a repair, a failback sees to the keys of a new cluster itself.
-    notes: () => [],
+    remedyForMissingRoute: (context, listed, desiredPasswords) =>
+      remedyForMissingRoute(context, listed, desiredPasswords, options),
     chooseAdvice: adviceAfterFailback,
     // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
     rerunAfterPause: { kind: 'failback', action },
@@ -89,4 +109,41 @@ function needsNoChange(
   // Without stages, all Regions may get their password from one place, so they must have the same.
   const desired = desiredGeneration(history)?.id ?? null
   return hasStages(family.settings) || region.state.document.lastPublished === desired
+}
+
+/** Tells whether a Region has HSMs whose users the plan hasn't listed, or hasn't listed yet. */
+function hasUnexaminedHsms({ clusters, listings }: RegionWithUsers): boolean {
+  return clusters.length > 0 && listings.length === 0
+}
+
+/**
+ * Tells whether a failback without keys can do without a Region's HSMs: the Region wasn't lost, keeps
+ * its password, and has a state that shows nothing wrong with its logins.
+ */
+function isNeededOnlyForKeys(
+  context: ChangeContext,
+  listed: RegionWithUsers,
+  desiredPasswords: DesiredPasswords,
+  options: FailbackOptions,
+): boolean {
+  return (
+    !options.rejoin.returning.includes(listed.region.name) &&
+    needsNoChange(context, listed, desiredPasswords, options) &&
+    !CONDITIONS[conditionInChange(context, listed)].needsRepair
+  )
+}
+
+/** Suggests another host for a returning Region, and `--no-keys` for another one if that would help. */
+function remedyForMissingRoute(
+  context: ChangeContext,
+  listed: RegionWithUsers,
+  desiredPasswords: DesiredPasswords,
+  options: FailbackOptions,
+): Step | null {
+  const { name } = listed.region
+  if (options.rejoin.returning.includes(name))
+    return { instruction: `If you have no route to ${name}, fail back on a host there.` }
+  if (!isNeededOnlyForKeys(context, listed, desiredPasswords, options)) return null
+  const action: FailbackAction = { ...options.action, withoutKeys: true, onlyThisFamily: true }
+  return toStep({ action, reason: { type: 'if-no-route', names: [name] } }, context.family)
 }

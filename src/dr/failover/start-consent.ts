@@ -42,6 +42,7 @@ function namesCostOrRisk(note: PlanNote, { stages }: PlanEffects): boolean {
     case 'asks-for-current-password':
     case 'undoes-rotation':
     case 'already-rolled-back':
+    case 'unchecked-region':
     case 'nothing-to-resume':
     case 'unlisted-clones':
     case 'new-cluster':

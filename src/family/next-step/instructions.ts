@@ -81,6 +81,7 @@ export type Reason =
   | Named<
       | 'if-lost'
       | 'if-also-lost'
+      | 'if-no-route'
       | 'lost'
       | 'returned'
       | 'no-longer-named'
@@ -124,6 +125,8 @@ function formatReason(reason: Reason): string {
       return `If you have lost ${names}, fail over, which holds scheduled rotations:`
     case 'if-also-lost':
       return `If you have lost ${names} too, say so:`
+    case 'if-no-route':
+      return `If you have no route to ${names}, add --no-keys. Keys made in the outage then stay behind:`
     case 'lost':
       return `When ${names} ${isOrAre} back, fail back before applications start there:`
     case 'returned':

@@ -12,6 +12,7 @@ export const BASE_KIND: Omit<ChangeKind, 'name' | 'choosePasswords'> = {
   needsOnlyRestart: () => false,
   notes: () => [],
   remedyForUnusableRegion: failoverStepIfLost,
+  remedyForMissingRoute: () => null,
   chooseAdvice,
   rerunAfterPause: null,
   rejoin: null,

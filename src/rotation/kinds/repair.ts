@@ -162,7 +162,11 @@ async function verifyCurrentPasswords(
   const { regions } = context
   const history = storedHistory(context)
   const published = allPublishedCredentials(context)
-  const clusters = regions.flatMap((listedRegion) => listedRegion.clusters)
+  // This host may have no route to a Region that the plan hasn't examined, so those come last.
+  const clusters = [
+    ...regions.filter(({ listings }) => listings.length > 0),
+    ...regions.filter(({ listings }) => listings.length === 0),
+  ].flatMap((listedRegion) => listedRegion.clusters)
   const unknownCredentials = credentialsToSet(context, givenPasswords).filter(
     (credential) => !isKnownCredential(history, credential),
   )

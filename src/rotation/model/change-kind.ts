@@ -90,6 +90,16 @@ export interface ChangeKind {
   /** Returns the remedy for a Region that doesn't answer, or whose cluster can't be changed. */
   remedyForUnusableRegion(context: ChangeContext, unusable: UnusableRegion): Step | null
 
+  /**
+   * Returns how to go on if this host has no route to a Region's HSMs, or null if the change needs
+   * that route. It comes before the other remedies for HSMs that don't answer.
+   */
+  remedyForMissingRoute(
+    context: ChangeContext,
+    listedRegion: RegionWithUsers,
+    desiredPasswords: DesiredPasswords,
+  ): Step | null
+
   /** Chooses what a person should do after the change has run, to its end or to a pause. */
   chooseAdvice(
     inputs: AdviceInputs,

@@ -31,6 +31,8 @@ export type PlanNote =
   | { readonly type: 'unlisted-clones'; readonly clusters: readonly string[] }
   /** This running cluster is new to the family, and lacks any key that is newer than its backup. */
   | { readonly type: 'new-cluster'; readonly region: RegionName; readonly clusterId: ClusterId }
+  /** A failback with `--no-keys` doesn't contact this Region's HSMs. */
+  | { readonly type: 'unchecked-region'; readonly region: RegionName }
   | MissingUserNote
   /** With `alternate`, applications get this user instead of the other one. */
   | { readonly type: 'switches-user'; readonly user: string }

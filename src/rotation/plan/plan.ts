@@ -15,7 +15,7 @@ import { rerunStep } from '../../core/io/io.js'
 import { requireClones } from '../../core/model/clones.js'
 import { activeHsms, type Cluster, requireDistinctAddresses } from '../../core/model/cluster.js'
 import { type Credential, generatePassword } from '../../core/model/password.js'
-import type { Step } from '../../core/steps/step.js'
+import { joinSteps, type Step } from '../../core/steps/step.js'
 import { formatList, formatMinute } from '../../core/text/format.js'
 import type { GivenCredential, UserPasswordSource } from '../../family/context/given-passwords.js'
 import { requireAdminAllowed } from '../../family/logins/admin-login.js'
@@ -39,6 +39,7 @@ import { requireHsmsLeft } from '../../family/settings/skip.js'
 import { hasPasswordFor, isUnfinished } from '../../family/state/history.js'
 import { liveLease } from '../../family/state/lease.js'
 import type { StoredState } from '../../family/state/stored-state.js'
+import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { HsmFailure, type UserListing } from '../../hsm/api/hsm-client.js'
 import type { SessionPool } from '../../hsm/api/session-pool.js'
 import type { RequiredSigners } from '../../hsm/approvals/signers.js'
@@ -402,16 +403,17 @@ function remedyForBlocker(
 ): Step | null {
   const isUnreachable = isUnreachableError(error)
   if (!isUnreachable && !hasCode(error, 'CLUSTER_UNUSABLE')) return null
-  const clusters = draft.regions.find(({ region }) => region.name === name)?.region.clusters ?? []
+  const { kind, sessions, desiredPasswords } = draft
+  const listed = draft.regions.find(({ region }) => region.name === name)
+  const clusters = listed?.region.clusters ?? []
   const mayBeLost = isUnreachable || clusters.every((cluster) => activeHsms(cluster).length === 0)
-  return (
-    remedyForUnreachableHsms(draft, clusters, error) ??
-    draft.kind.remedyForUnusableRegion(draft, {
-      name,
-      mayBeLost,
-      hasOthers: otherRegions.length > 0,
-    })
-  )
+  const hasOthers = otherRegions.length > 0
+  const forSomeHsms = remedyForUnreachableHsms(draft, clusters, error)
+  const remedy = forSomeHsms ?? kind.remedyForUnusableRegion(draft, { name, mayBeLost, hasOthers })
+  // An error names only one target. If that is a single HSM, the others may be unreachable too.
+  const hasRoute = forSomeHsms !== null && capabilitiesOf(sessions.client.utility).target !== 'HSM'
+  if (listed === undefined || error.code !== 'HSM_UNREACHABLE' || hasRoute) return remedy
+  return joinSteps(kind.remedyForMissingRoute(draft, listed, desiredPasswords), remedy)
 }
 
 function isUnreachableError(error: LockstepError): boolean {
