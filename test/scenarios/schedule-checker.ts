@@ -93,7 +93,10 @@ export class ScheduleChecker {
     if (before?.changing || wasPending) return 'makes a second password'
     if (after.decisions.at(-2)?.kind === 'rollback') return 'rotates after a rollback'
     const previous = after.generations.find(({ id }) => id === before?.lastPublished)
-    if (previous && latest < Date.parse(previous.createdAt) + EVERY_MS - MAX_EARLY_MS)
+    if (
+      previous &&
+      latest < Date.parse(previous.since ?? previous.createdAt) + EVERY_MS - MAX_EARLY_MS
+    )
       return 'rotates early'
     return null
   }

@@ -247,5 +247,6 @@ function warningsOn(
 /** Names a generation for people, by comparing it with the one that the family should have. */
 function generationLabel({ id, createdAt }: GenerationStatus, { desired }: Status): string {
   if (desired === null || id === desired.id) return desired?.name ?? 'current'
-  return createdAt <= desired.createdAt ? 'previous' : 'new'
+  // Only a rollback leads away from a new password.
+  return desired.name === 'previous' && createdAt > desired.createdAt ? 'new' : 'previous'
 }

@@ -22,6 +22,7 @@ import {
   generationWith,
   type History,
   isPending,
+  storedSince,
   unfinishedKind,
   wasVerified,
 } from '../state/history.js'
@@ -58,8 +59,8 @@ export interface Status {
    */
   readonly desired: (GenerationStatus & { readonly name: PasswordName }) | null
   /**
-   * The creation time of the oldest password that any Region's applications get, or should get.
-   * Null before the first decision.
+   * When lockstep first stored the oldest password that any Region's applications get, or should
+   * get. Null before the first decision.
    */
   readonly passwordSince: string | null
   /** When the next rotation is due: `every` after `passwordSince`. Null if either is missing. */
@@ -202,9 +203,7 @@ export function computeStatus(
   const state =
     STATES_WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ??
     'current'
-  // All users share one generation. Storing a new user's current password makes a new generation,
-  // and so restarts the `every` interval for the other users too.
-  const passwordSince = desired ? oldestInUse(desired, regions) : null
+  const passwordSince = desired ? oldestInUse(history, desired, regions) : null
   const dueAt = passwordSince && everyMs > 0 ? Date.parse(passwordSince) + everyMs : null
   return {
     family: settings.name,
@@ -252,14 +251,20 @@ export function regionsWhere(
 }
 
 /**
- * Returns the creation time of the oldest password that applications get, or should get. That way,
- * a rotation doesn't count until it has reached every Region.
+ * Returns when the oldest password that applications get, or should get, was first stored. That
+ * way, a rotation doesn't count until it has reached every Region.
  */
-function oldestInUse(desired: Generation, regions: readonly RegionStatus[]): string {
+function oldestInUse(
+  history: History,
+  desired: Generation,
+  regions: readonly RegionStatus[],
+): string {
   const published = regions.flatMap(({ published }) =>
-    published === null || published === 'other' ? [] : published,
+    published === null || published === 'other'
+      ? []
+      : (generationById(history, published.id) ?? []),
   )
-  return isoTime(Math.min(...[desired, ...published].map(({ createdAt }) => Date.parse(createdAt))))
+  return isoTime(Math.min(...[desired, ...published].map(storedSince).map(Date.parse)))
 }
 
 /** Computes a Region's status by comparing it with the generation that `history` last chose. */

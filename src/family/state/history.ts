@@ -194,6 +194,35 @@ export function newGeneration(
   }
 }
 
+/**
+ * Makes a generation of passwords that users have already. Those that the history has keep their
+ * age, so that adding a user doesn't postpone the other users' rotation.
+ */
+export function adoptedGeneration(
+  history: History,
+  credentials: readonly Credential[],
+  now: number,
+): Generation {
+  const generation = newGeneration(credentials, 'given', now)
+  const times = credentials.flatMap((credential) => firstStoredAt(history, credential) ?? [])
+  if (times.length === 0) return generation
+  return { ...generation, since: isoTime(Math.min(...times.map(Date.parse))) }
+}
+
+/** Returns the time from which a generation's age counts: when its oldest password was stored. */
+export function storedSince({ since, createdAt }: Generation): string {
+  return since ?? createdAt
+}
+
+/** Returns when a password was first stored, or undefined if the history lacks it. */
+function firstStoredAt({ generations }: History, credential: Credential): string | undefined {
+  const first = generations.find((generation) => hasCredential(generation, credential))
+  if (first === undefined) return undefined
+  // `since` can only be about this password if the generation of that time has been dropped.
+  const isAboutAnother = generations.some(({ createdAt }) => createdAt === first.since)
+  return isAboutAnother ? first.createdAt : storedSince(first)
+}
+
 /** Returns the history with one more generation, which no decision chooses. */
 export function withGeneration(history: History, generation: Generation): History {
   return mergeHistories([history, { generations: [generation], decisions: [] }])

@@ -16,11 +16,11 @@ import {
 } from '../../family/secrets/credentials.js'
 import type { Generation } from '../../family/state/document.js'
 import {
+  adoptedGeneration,
   generationById,
   generationWith,
   type History,
   isKnownCredential,
-  newGeneration,
   unfinishedChangeKindFor,
   withGeneration,
 } from '../../family/state/history.js'
@@ -190,7 +190,7 @@ function withOriginalPasswords(
 ): History {
   if (!isAccepted || clusters.length === 0 || generationWith(history, credentials)) return history
   if (driftedCredentials(settings, region, history).length > 0) return history
-  return withGeneration(history, newGeneration(credentials, 'given', clock.now()))
+  return withGeneration(history, adoptedGeneration(history, credentials, clock.now()))
 }
 
 function buildGoal(

@@ -12,11 +12,11 @@ import {
   onePerIdentity,
 } from '../../family/secrets/credentials.js'
 import {
+  adoptedGeneration,
   desiredGeneration,
   generationWith,
   isKnownCredential,
   isUnfinished,
-  newGeneration,
 } from '../../family/state/history.js'
 import {
   type ChangeContext,
@@ -193,7 +193,7 @@ function choosePasswords(context: ChangeContext, givenPasswords: GivenPasswords)
   if (credentials.length === 0) return nothingToSet(context)
   const history = storedHistory(context)
   const stored = generationWith(history, credentials)
-  const generation = stored ?? newGeneration(credentials, 'given', context.family.clock.now())
+  const generation = stored ?? adoptedGeneration(history, credentials, context.family.clock.now())
   // This adds no decision if the generation is the desired one already.
   const newHistory = withCallerDecision(context, history, generation, { kind: 'adopt' })
   return desiredEverywhere(context, newHistory, stored ? undefined : generation)

@@ -14,7 +14,7 @@ import {
 } from '../../family/secrets/credentials.js'
 import { PROMPT_SOURCE } from '../../family/settings/password-source.js'
 import type { FamilySettings } from '../../family/settings/settings.js'
-import { isKnownCredential, newGeneration } from '../../family/state/history.js'
+import { adoptedGeneration, isKnownCredential, newGeneration } from '../../family/state/history.js'
 import {
   type ChangeContext,
   type DesiredPasswords,
@@ -184,7 +184,8 @@ function choosePasswords(
   // A current password that is unknown and wasn't confirmed may have replaced the stored one after
   // a leak. Then there is no rollback, which would restore the leaked password.
   const isStored = current.every((credential) => isKnownCredential(history, credential))
-  const adopted = confirmed.length > 0 ? newGeneration(confirmed, 'given', clock.now()) : undefined
+  const adopted =
+    confirmed.length > 0 ? adoptedGeneration(history, confirmed, clock.now()) : undefined
   const previous = isStored ? generationInUse(context) : adopted
   if (adopted) history = withCallerDecision(context, history, adopted, { kind: 'adopt' })
 

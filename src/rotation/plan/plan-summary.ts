@@ -23,6 +23,7 @@ import {
   generationById,
   hasSameDecision,
   isUnfinished,
+  storedSince,
   unfinishedKind,
 } from '../../family/state/history.js'
 import { killedLease, liveLease } from '../../family/state/lease.js'
@@ -146,7 +147,7 @@ function passwordToSet({
   const name = hasSameDecision(history, desiredPasswords.history)
     ? desiredPasswordName(regions)
     : rulesOfLastDecision(desiredPasswords.history).passwordName
-  return { createdAt: stored.createdAt, name }
+  return { createdAt: storedSince(stored), name }
 }
 
 /** Returns the kind of the unfinished change that this plan finishes, or null if there is none. */
