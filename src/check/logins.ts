@@ -78,9 +78,14 @@ export async function checkLogins(
   } finally {
     await sessions.close()
   }
-  const isComplete = hasAllCredentials(settings, credentials) && !verdicts.includes(null)
+  const isAccepted = verdicts.length > 0 && verdicts.every((verdict) => verdict === true)
   if (verdicts.includes(false)) health.probe ??= 'refused'
-  else if (isComplete && verdicts.length > 0) health.probe ??= 'accepted'
+  else if (isAccepted && hasAllCredentials(settings, credentials)) health.probe ??= 'accepted'
+  else if (isAccepted && credentials.length > 0 && options.isFailover) {
+    // The Region doesn't count as working, but these users' traffic needn't wait for a repair.
+    const names = formatList(credentials.map(({ user }) => user.name))
+    health.findings.note('NOT_CHECKED', `Only ${names} could be verified in ${health.name}`)
+  }
 }
 
 /**

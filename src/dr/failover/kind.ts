@@ -4,6 +4,7 @@
 
 import type { RegionName } from '../../core/ids.js'
 import { rerunStep } from '../../core/io/io.js'
+import { sameUser } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
 import type { Step } from '../../core/steps/step.js'
 import { CONDITIONS, owesAfterChange } from '../../family/regions/condition.js'
@@ -14,7 +15,7 @@ import {
 } from '../../family/regions/region.js'
 import {
   credentialsOf,
-  hasAllCredentials,
+  identitiesWithoutPassword,
   includesCredentials,
 } from '../../family/secrets/credentials.js'
 import type { Generation } from '../../family/state/document.js'
@@ -67,7 +68,8 @@ function choosePasswords(context: ChangeContext, started: readonly RegionName[])
 
 /**
  * Tells whether a Region has just started, is stopped, owes `after-change`, or refuses its
- * password. A Region whose secret has a password that lockstep didn't set is left alone.
+ * password. A Region whose secret has a password that lockstep didn't set is left alone. A user
+ * for whom the state has no password doesn't count, since the failover can't set that one.
  */
 function needsFailover(
   context: ChangeContext,
@@ -76,9 +78,13 @@ function needsFailover(
 ): boolean {
   const { settings } = context.family
   const { region } = listed
-  if (driftedCredentials(settings, region, region.state.document).length > 0) return false
+  const stored = credentialsOf(settings, generationFor(context, region))
+  const unknownUsers = identitiesWithoutPassword(settings, stored).flat()
+  const isServed = ({ user }: Credential) => !unknownUsers.some((other) => sameUser(other, user))
+  if (driftedCredentials(settings, region, region.state.document).some(isServed)) return false
   if (started.includes(region.name) || owesAfterChange(listed)) return true
-  return CONDITIONS[conditionInChange(context, listed)].needsRepair
+  const published = publishedCredentials(settings, region).filter(isServed)
+  return CONDITIONS[conditionInChange(context, listed, published)].needsRepair
 }
 
 /** Tells whether a Region owes `after-change`, but has published these passwords and accepts them. */
@@ -95,9 +101,9 @@ function owesOnlyAfterChange(
 }
 
 /**
- * Returns the generation to set in a Region, or undefined if there is none or it lacks a user's
- * password. It comes from the Region's own state, so that write access to an application's secret
- * isn't enough to choose the HSMs' password.
+ * Returns the generation to set in a Region, or undefined if there is none. It may lack a user who
+ * was added since. It comes from the Region's own state, so that write access to an application's
+ * secret isn't enough to choose the HSMs' password.
  */
 function generationFor(
   { family, inFlight }: ChangeContext,
@@ -106,17 +112,20 @@ function generationFor(
   const { settings } = family
   const state = region.state.document
   const { changing } = state
+  const fallback = fallbackGeneration(state)
+  const interrupted = generationById(state, changing?.generation)
   // Finish an interrupted change if its commands may still arrive, because going back would mean
-  // waiting for them. That needs a secret, or applications might never get the new password.
+  // waiting for them, or if it may have changed a user who has no password to go back to. That needs
+  // a secret, or applications might never get the new password.
+  const addsUser =
+    fallback !== undefined &&
+    credentialsOf(settings, fallback).length < credentialsOf(settings, interrupted).length
   const finishesChange =
     changing?.owesAfterChange &&
     settings.secret !== undefined &&
-    inFlight.get(region.name)?.generation === changing.generation
-  const preferred = finishesChange
-    ? generationById(state, changing.generation)
-    : fallbackGeneration(state)
-  const generation = preferred ?? desiredGeneration(state)
-  return hasAllCredentials(settings, credentialsOf(settings, generation)) ? generation : undefined
+    (inFlight.get(region.name)?.generation === changing.generation || addsUser)
+  const generation = (finishesChange ? interrupted : fallback) ?? desiredGeneration(state)
+  return credentialsOf(settings, generation).length > 0 ? generation : undefined
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   adviseRotation,
   adviseTypingCurrent,
   canRotate,
+  usersWithoutPassword,
 } from './change-advice.js'
 import { adviceForColdCluster, adviseFailback } from './during-outage.js'
 import type { AdviceInputs, FailoverFacts } from './facts.js'
@@ -48,7 +49,7 @@ function adviseCompletingFailover(inputs: AdviceInputs, failover: FailoverFacts)
 }
 
 function adviceForUnknownPassword(inputs: AdviceInputs, failover: FailoverFacts): Advice | null {
-  const [user] = inputs.family.settings.users
+  const [user = inputs.family.settings.users[0]] = usersWithoutPassword(inputs)
   return failover.lacksPassword ? adviseTypingCurrent(inputs, user, 'password-unknown') : null
 }
 

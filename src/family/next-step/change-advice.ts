@@ -9,7 +9,13 @@ import { CONDITIONS, conditionOf, isRefusing } from '../regions/condition.js'
 import type { Region } from '../regions/region.js'
 import { driftedCredentials, publishedAnywhere, publishedCredentials } from '../regions/region.js'
 import type { RegionStatus } from '../regions/status.js'
-import { appIdentitiesOf, credentialFor, credentialsOf } from '../secrets/credentials.js'
+import {
+  appIdentitiesOf,
+  credentialFor,
+  credentialsOf,
+  hasAllCredentials,
+  identitiesWithoutPassword,
+} from '../secrets/credentials.js'
 import {
   awaitsDecidedChange,
   desiredGeneration,
@@ -48,6 +54,35 @@ export function adviceForDrift(inputs: AdviceInputs): ChangeAdvice | null {
   }
 }
 
+/**
+ * Advises typing the password of a user who was added to the family. Until lockstep has that, no
+ * other repair or resume would start.
+ */
+export function adviceForAddedUser(inputs: AdviceInputs): ChangeAdvice | null {
+  const [user] = usersWithoutPassword(inputs)
+  if (user === undefined || inputs.history.decisions.length === 0) return null
+  return adviseTypingOrRotating(inputs, user)
+}
+
+/** Advises typing a password that lockstep doesn't know, or else rotating, if that is possible. */
+export function adviseTypingOrRotating(inputs: AdviceInputs, user: HsmUserRef): ChangeAdvice {
+  const alternative = canRotate(inputs) ? adviseRotation(inputs, 'if-password-unknown') : undefined
+  return { ...adviseTypingCurrent(inputs, user, 'if-password-known'), alternative }
+}
+
+/** Returns the users for whom neither the desired generation nor a secret has a password. */
+export function usersWithoutPassword({
+  family: { settings },
+  regions,
+  history,
+}: AdviceInputs): HsmUserRef[] {
+  const known = [
+    ...credentialsOf(settings, desiredGeneration(history)),
+    ...publishedAnywhere(settings, regions),
+  ]
+  return identitiesWithoutPassword(settings, known).map(([user]) => user)
+}
+
 /** Advises running a paused rehearsal, that is a `repair --restart`, again. */
 export function adviceForPausedRehearsal(inputs: AdviceInputs): ChangeAdvice | null {
   if (inputs.rerunAfterPause?.kind !== 'rehearsal') return null
@@ -69,7 +104,9 @@ export function adviceForUnfinishedChange(inputs: AdviceInputs): ChangeAdvice | 
     `${decision.kind}-unfinished`,
     preconditions,
   )
-  if (rollbackToSuggest(history) === undefined) return resume
+  const { settings } = inputs.family
+  const previous = credentialsOf(settings, rollbackToSuggest(history))
+  if (!hasAllCredentials(settings, previous)) return resume
   const rollback = adviseChange(inputs, { type: 'rotate rollback' }, 'can-roll-back')
   return { ...resume, alternative: rollback }
 }
@@ -149,13 +186,10 @@ export function adviseTypingCurrent(
   const { family, regions, history } = inputs
   const { settings } = family
   const drifted = regions.flatMap((region) => driftedCredentials(settings, region, history))
-  const known = [
-    ...credentialsOf(settings, desiredGeneration(history)),
-    ...publishedAnywhere(settings, regions),
-  ]
+  const unknownUsers = usersWithoutPassword(inputs)
   const askFor = appIdentitiesOf(settings).flatMap((identity) => {
     if (identity.some((member) => sameUser(member, user))) return user
-    return credentialFor(identity, drifted) || !credentialFor(identity, known) ? identity[0] : []
+    return credentialFor(identity, drifted) || unknownUsers.includes(identity[0]) ? identity[0] : []
   })
   // A repair would leave out the Regions that have returned, so then the failback asks instead.
   if (inputs.returned.length > 0)

@@ -17,6 +17,7 @@ import {
 } from './advice.js'
 import { adviceAfterFailover } from './after-failover.js'
 import {
+  adviceForAddedUser,
   adviceForDrift,
   adviceForInactiveUser,
   adviceForPausedRehearsal,
@@ -84,6 +85,7 @@ function chooseByPriority(inputs: AdviceInputs): Advice | null {
 function adviceForPasswords(inputs: AdviceInputs): ChangeAdvice | null {
   return (
     adviceForDrift(inputs) ??
+    adviceForAddedUser(inputs) ??
     adviceForPausedRehearsal(inputs) ??
     adviceForUnfinishedChange(inputs) ??
     adviceForInactiveUser(inputs) ??

@@ -151,9 +151,7 @@ export function replacesPublishedPassword(
     return isSwitching && !isInUseDuringSwitch(document, region.clusters, credential)
   })
   // If lockstep can't see a user's password, assume that the applications have a different one.
-  const isUnpublished =
-    published.length < next.length || region.secrets.some(({ credential }) => credential === null)
-  return isReplaced || isUnpublished
+  return isReplaced || published.length < next.length
 }
 
 /**

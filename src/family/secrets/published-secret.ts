@@ -16,7 +16,12 @@ import { sanitizeUntrusted } from '../../core/text/printable.js'
 import type { FamilyContext } from '../context/family.js'
 import { type FamilySettings, secretOfUser } from '../settings/settings.js'
 import { adminSecretsOf } from './admin-secret.js'
-import { type AppIdentity, appIdentitiesOf, includesCredential } from './credentials.js'
+import {
+  type AppIdentity,
+  appIdentitiesOf,
+  credentialFor,
+  includesCredential,
+} from './credentials.js'
 import {
   APPLICATION_FORMAT,
   OtherUserError,
@@ -113,6 +118,11 @@ export class PublishedSecret {
       includesCredential(credentials, this.credential) &&
       !this.isInconsistent
     )
+  }
+
+  /** Tells whether these credentials have a password for this secret that it doesn't have yet. */
+  needsWrite(credentials: readonly Credential[]): boolean {
+    return credentialFor(this.appIdentity, credentials) !== undefined && !this.hasOneOf(credentials)
   }
 
   /** Reads the secret's current version, and updates `credential`. */

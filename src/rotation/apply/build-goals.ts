@@ -13,6 +13,7 @@ import {
   hasAllCredentials,
   includesCredential,
   includesCredentials,
+  onePerIdentity,
 } from '../../family/secrets/credentials.js'
 import type { Generation } from '../../family/state/document.js'
 import {
@@ -34,6 +35,7 @@ import {
   storedHistory,
 } from '../model/change-context.js'
 import { affectsApplications } from '../model/change-rules.js'
+import { presumedCredentials } from '../model/current-passwords.js'
 import { chooseDowntime } from '../model/downtime.js'
 import { requireOwnSecrets } from '../model/own-secrets.js'
 import { inactiveUsersToSet } from '../plan/inactive-user.js'
@@ -97,7 +99,7 @@ export async function buildGoals(
   const probedRegions = await settleAll(
     plan.regions.map(async (regionPlan) => ({
       regionPlan,
-      logins: await tryPublished(plan, regionPlan, desiredPasswords),
+      logins: await tryPublished(plan, regionPlan, desiredPasswords, givenPasswords),
     })),
   )
   // These logins may have changed which Regions are left alone.
@@ -129,6 +131,7 @@ async function tryPublished(
   plan: LeasedPlan,
   regionPlan: RegionPlan,
   desiredPasswords: ConfirmedPasswords,
+  givenPasswords: GivenPasswords,
 ): Promise<PublishedLogins> {
   const { settings } = plan.family
   const { region, plannedCredentials } = regionPlan
@@ -137,22 +140,18 @@ async function tryPublished(
   // Where nothing will be set, a login is only of use after a refusal, with `--retry`.
   if (plannedCredentials.length === 0 && !isRefusing(conditionInChange(plan, regionPlan)))
     return { credentials: published, isAccepted: false, results: [] }
-  if (region.secrets.some(({ credential }) => credential !== null))
-    return tryLogins(plan, regionPlan, desiredPasswords.history, published)
 
-  // No secret has a password. Assume that the applications have the password that was just adopted,
-  // or else the last one that lockstep gave them.
-  const last = generationById(desiredPasswords.history, region.state.document.lastPublished)
-  if (desiredPasswords.adopted) {
-    const result = await tryLogins(
-      plan,
-      regionPlan,
-      desiredPasswords.history,
-      credentialsOf(settings, desiredPasswords.adopted),
-    )
-    if (result.isAccepted || last === undefined) return result
+  // If the Region doesn't accept the presumed passwords, go by what its secrets and its own state
+  // say. A wrong guess for an added user must not make the other users' applications count as down.
+  const { history } = desiredPasswords
+  const last = generationById(history, region.state.document.lastPublished)
+  const recorded = onePerIdentity(settings, [...published, ...credentialsOf(settings, last)])
+  const presumed = presumedCredentials(settings, region, desiredPasswords, givenPasswords)
+  if (hasAllCredentials(settings, presumed) && !includesCredentials(recorded, presumed)) {
+    const result = await tryLogins(plan, regionPlan, history, presumed)
+    if (result.isAccepted || recorded.length === 0) return result
   }
-  return tryLogins(plan, regionPlan, desiredPasswords.history, credentialsOf(settings, last))
+  return tryLogins(plan, regionPlan, history, recorded)
 }
 
 /** Tries these passwords on each of a Region's clusters. */
@@ -206,13 +205,16 @@ function buildGoal(
   const stateBefore = region.state.document
   const credentials = credentialsOf(settings, generation)
   // Without a secret, applications get an adopted password only through the hooks. So they must
-  // stop and restart even if the HSMs have that password already.
-  const delivered = publishedCredentials(settings, region)
+  // stop and restart even if the HSMs have that password already. Only for a user without a
+  // published password does an accepted login show what the applications have.
+  const delivered = onePerIdentity(settings, [
+    ...publishedCredentials(settings, region),
+    ...(logins.isAccepted ? logins.credentials : []),
+  ])
   const probedRegion = logins.isAccepted
     ? { ...regionPlan, probe: 'accepted' as const }
     : regionPlan
-  const mayHaveAnother = delivered.length > 0 || !logins.isAccepted
-  const needsDelivery = mayHaveAnother && losesService(plan, probedRegion, delivered, credentials)
+  const needsDelivery = losesService(plan, probedRegion, delivered, credentials)
   const downtime = chooseDowntime(kind, {
     losesService:
       needsDelivery || losesService(plan, probedRegion, logins.credentials, credentials),

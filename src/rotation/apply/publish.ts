@@ -22,7 +22,7 @@ export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> 
   // Another tool may have edited a secret's other keys since the run began.
   const refresh = () => settleAll(region.secrets.map((secret) => secret.refresh()))
   await retries.withBackoff(region.name, refresh)
-  const outdated = region.secrets.filter((secret) => !secret.hasOneOf(credentials))
+  const outdated = region.secrets.filter((secret) => secret.needsWrite(credentials))
   const isPublished = outdated.length === 0 && includesCredentials(published, credentials)
   if (isPublished && goal.downtime !== 'restart') return
 

@@ -7,8 +7,9 @@ import type { Credential } from '../../core/model/password.js'
 import { isStopped, owesAfterChange } from '../../family/regions/condition.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import {
+  credentialFor,
   credentialsOf,
-  hasAllCredentials,
+  identitiesWithoutPassword,
   includesCredentials,
 } from '../../family/secrets/credentials.js'
 import { isAfterChangeOwed } from '../../family/state/document.js'
@@ -108,7 +109,8 @@ function needsUndo(goal: RegionGoal): boolean {
 }
 
 /** Returns the goal that restores one Region's old password, or null if that isn't allowed. */
-function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): RegionGoal | null {
+function undoGoalOf(stage: StageRun, goal: RegionGoal): RegionGoal | null {
+  const { family, history, writer } = stage
   const { document } = goal.region.state
   const generation = wasStopped(goal)
     ? fallbackGeneration(document)
@@ -124,7 +126,14 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
   const canReturn = wasStopped(goal)
     ? !isSame && goal.published.every((credential) => isKnownCredential(history, credential))
     : wasTried && !goal.wasRefusing && includesCredentials(credentials, goal.published)
-  if (!canReturn || !hasAllCredentials(family.settings, credentials)) return null
+  if (!canReturn || credentials.length === 0) return null
+
+  // A user who was added since has no password to return to, and so must not have got a write.
+  const ofAddedUsers = identitiesWithoutPassword(family.settings, credentials).flatMap(
+    (appIdentity) => credentialFor(appIdentity, goal.credentials) ?? [],
+  )
+  if (ofAddedUsers.length > 0 && mayHaveSentWrite(stage, { ...goal, credentials: ofAddedUsers }))
+    return null
 
   function mayHaveChanged(target: Target, credential: Credential): boolean {
     // An earlier run may have written to any target.
@@ -202,7 +211,7 @@ async function undo(failedStage: StageRun, goal: RegionGoal): Promise<void> {
   const isIntact =
     !needsWrite &&
     !isAfterChangeOwed(goal.stateBefore) &&
-    goal.region.secrets.every((secret) => secret.hasOneOf(goal.credentials))
+    !goal.region.secrets.some((secret) => secret.needsWrite(goal.credentials))
   await startApplications(stage, isIntact || goal.isRestartOnlyUndo ? [] : [goal])
   if (progress.needNoRestart.has(goal.region.name)) progress.undone.push(goal.region.name)
   const [error] = stage.failures.values()

@@ -6,8 +6,8 @@ import type { Step } from '../../core/steps/step.js'
 import {
   adviceForDrift,
   adviseRotation,
-  adviseTypingCurrent,
   adviseTypingNew,
+  adviseTypingOrRotating,
   canRotate,
   withSecretChecked,
 } from '../../family/next-step/change-advice.js'
@@ -64,9 +64,7 @@ export function stepForRefusedPassword(
  */
 export function stepForUnknownPassword(context: ChangeContext, user: HsmUserRef): Step {
   const inputs = adviceInputsOfChange(context)
-  const typeCurrent = adviseTypingCurrent(inputs, user, 'if-password-known')
-  const alternative = canRotate(inputs) ? adviseRotation(inputs, 'if-password-unknown') : undefined
-  return toStep(withSecretChecked(inputs, { ...typeCurrent, alternative }), context.family)
+  return toStep(withSecretChecked(inputs, adviseTypingOrRotating(inputs, user)), context.family)
 }
 
 /** Returns what the functions in family/next-step/ need to know about a change's family. */

@@ -256,15 +256,16 @@ async function notesOnUnlistedClones(plan: Plan): Promise<PlanNote[]> {
 function notesOnKeys(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNote[] {
   const { settings } = plan.family
   if (!settings.alternate) return []
-  const switching = changedRegions.filter(({ region, clusters, plannedCredentials }) => {
-    const published = publishedCredentials(settings, region)
-    // A person who fills an empty secret with the current password switches no user.
-    if (published.length === 0 && passwordToSet(plan) === 'current') return false
-    return (
-      clusters.length > 0 &&
-      !plannedCredentials.some(({ user }) => credentialFor([user], published))
-    )
-  })
+  const switching = changedRegions.filter(
+    ({ clusters, plannedCredentials, expectedCredentials }) => {
+      // A person who gives lockstep its first password switches no user.
+      if (expectedCredentials.length === 0 && passwordToSet(plan) === 'current') return false
+      return (
+        clusters.length > 0 &&
+        !plannedCredentials.some(({ user }) => credentialFor([user], expectedCredentials))
+      )
+    },
+  )
   if (switching.length > 0)
     return plannedUserNames(switching).map((user) => ({ type: 'switches-user', user }))
   if (!rulesOf(plan.kind).alwaysSharesKeys) return []

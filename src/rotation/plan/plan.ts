@@ -32,7 +32,7 @@ import {
   activeClustersWithState,
   requireChangeable,
 } from '../../family/regions/targets.js'
-import { credentialsOf } from '../../family/secrets/credentials.js'
+import { credentialsOf, onePerIdentity } from '../../family/secrets/credentials.js'
 import type { PublishedSecret } from '../../family/secrets/published-secret.js'
 import { asksForPassphrase, type FamilySettings } from '../../family/settings/settings.js'
 import { requireHsmsLeft } from '../../family/settings/skip.js'
@@ -61,7 +61,7 @@ import {
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import { affectsApplications, rulesOf } from '../model/change-rules.js'
-import { usersInUse } from '../model/current-passwords.js'
+import { presumedCredentials, usersInUse } from '../model/current-passwords.js'
 import { chooseDowntime } from '../model/downtime.js'
 import { familyNextStep } from '../model/remedies.js'
 import { inFlightAfterAcquire } from './in-flight-writes.js'
@@ -99,6 +99,8 @@ export interface RegionPlan extends RegionWithUsers {
   readonly listings: readonly TargetPlan[]
   /** The passwords to be set here, which may be placeholders. Empty if none were chosen. */
   readonly plannedCredentials: readonly Credential[]
+  /** The passwords that the plan expects the applications to have, which may be placeholders too. */
+  readonly expectedCredentials: readonly Credential[]
 }
 
 /** The users on one target, and who must sign a change there. */
@@ -176,9 +178,9 @@ export function regionsToWrite(plan: Plan): RegionPlan[] {
 export function stopsApplications(input: PlanInput, regionPlan: RegionPlan): boolean {
   const { family, kind } = input
   const { settings } = family
-  const published = publishedCredentials(settings, regionPlan.region)
+  const { expectedCredentials, plannedCredentials } = regionPlan
   const downtime = chooseDowntime(kind, {
-    losesService: losesService(input, regionPlan, published, regionPlan.plannedCredentials),
+    losesService: losesService(input, regionPlan, expectedCredentials, plannedCredentials),
     hasStopHook: Boolean(settings.hooks['before-change']),
   })
   return downtime === 'stop'
@@ -202,9 +204,7 @@ export function outdatedSecrets({
   region,
   plannedCredentials,
 }: Pick<RegionPlan, 'region' | 'plannedCredentials'>): PublishedSecret[] {
-  return region.secrets.filter(
-    (secret) => plannedCredentials.length > 0 && !secret.hasOneOf(plannedCredentials),
-  )
+  return region.secrets.filter((secret) => secret.needsWrite(plannedCredentials))
 }
 
 /** Lets the kind choose its passwords, with placeholders for those that a person will give. */
@@ -280,9 +280,24 @@ async function planRegion(draft: DraftPlan, region: Region): Promise<RegionPlan>
   return {
     ...listedRegion,
     plannedCredentials,
+    expectedCredentials: predictCredentials(draft, region),
     callerArn: await callerArn,
     listings: (await listings).flat(),
   }
+}
+
+/**
+ * Predicts which passwords a Region's applications have. A plan doesn't log in, so it expects the
+ * presumed password to work for a user whose secret is empty, or who has just been added.
+ */
+function predictCredentials(
+  { family: { settings }, desiredPasswords, placeholders }: DraftPlan,
+  region: Region,
+): Credential[] {
+  const published = publishedCredentials(settings, region)
+  if (settings.secret === undefined && published.length === 0) return []
+  const presumed = presumedCredentials(settings, region, desiredPasswords, placeholders)
+  return onePerIdentity(settings, [...published, ...presumed])
 }
 
 /**

@@ -23,8 +23,7 @@ import { expectedStages, type Plan, type RegionPlan, type TargetPlan } from './p
 
 /** Predicts which of the utility's commands `HsmWriter` will use in a Region. */
 export function predictCommands(plan: Plan, regionPlan: RegionPlan): string[] {
-  const { settings } = plan.family
-  const { region, listings, plannedCredentials } = regionPlan
+  const { listings, plannedCredentials, expectedCredentials } = regionPlan
   if (listings.length === 0 || plan.kind.needsOnlyRestart(plan, regionPlan, plannedCredentials))
     return []
   const { commands, copyReplacesPassword } = capabilitiesOf(plan.sessions.client.utility)
@@ -34,7 +33,7 @@ export function predictCommands(plan: Plan, regionPlan: RegionPlan): string[] {
   const isRestored = ({ clusters }: RegionPlan) =>
     clusters.some(({ clusterId }) => sources.has(clusterId))
   if (isRestored(regionPlan)) return [copyUser, setPassword]
-  const isKept = includesCredentials(publishedCredentials(settings, region), plannedCredentials)
+  const isKept = includesCredentials(expectedCredentials, plannedCredentials)
   if (isKept && !isStopped(regionPlan)) return [`${setPassword} where needed`]
   if (hasQuorum(listings) || rulesOf(plan.kind).subject === 'admins') return [setPassword]
   const first = expectedStages(plan)

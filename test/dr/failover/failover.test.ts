@@ -302,7 +302,7 @@ describe('dr failover', () => {
     expect(world.cloud.read(EU, STATE) === 'damaged').toBe(true)
   })
 
-  test("a failover sets nothing if the state lacks one user's password", async () => {
+  test('a failover sets only the passwords that the state has', async () => {
     const world = await rotatedWorld({
       secrets: 'none',
       users: [USER, 'added'],
@@ -314,7 +314,7 @@ describe('dr failover', () => {
     }
     world.hsms.lock(USER, EU)
     await failOverFromSource(world)
-    expect(world.calls.hsmWrites).toEqual([])
+    expect(world.calls.hsmWrites).toMatchObject([{ user: USER, region: EU }])
   })
 
   test('a failover sets nothing in a Region whose secret has an unknown password, and names the repair', async () => {

@@ -43,6 +43,10 @@ const PROBLEMS = {
   },
   'an outage': { arrange: loseRegion, command: /^lockstep dr failback payments$/ },
   'missing keys': { facts: needing('keys'), command: /^lockstep keys sync payments$/ },
+  'an added user': {
+    arrange: addUser,
+    command: /^lockstep repair payments --current-password batch=prompt$/,
+  },
   'a paused rehearsal': {
     facts: { rerunAfterPause: { kind: 'rehearsal' } },
     command: /^lockstep repair payments --restart$/,
@@ -93,6 +97,10 @@ test.each<[ProblemName, ProblemName]>([
   ['a refused password', 'missing keys'],
   ['missing keys', 'a paused rehearsal'],
   ['missing keys', 'an unfinished rotation'],
+  ['an outage', 'an added user'],
+  ['missing keys', 'an added user'],
+  ['an added user', 'a paused rehearsal'],
+  ['an added user', 'an unfinished rotation'],
   ['a paused rehearsal', 'an unfinished rotation'],
   ['an unfinished rotation', 'a refused inactive user'],
   ['a refused password', 'a refused inactive user'],
@@ -138,6 +146,13 @@ function failOver(world: World): Promise<unknown> {
 function loseRegion(world: World): Promise<unknown> {
   world.setLost(US)
   return failOver(world)
+}
+
+function addUser(world: World): void {
+  const { users, regions } = world.settings
+  world.settings = { ...world.settings, users: [...users, { type: 'CU', name: 'batch' }] }
+  for (const region of regions)
+    world.cloud.send(region, 'CreateSecret', { Name: world.secretOf('batch') })
 }
 
 function killRepair(world: World): Promise<unknown> {
