@@ -4,7 +4,8 @@ import { type LockstepError, throwIfInterrupted } from '../core/errors/errors.js
 import type { RegionName } from '../core/ids.js'
 import type { Skip } from '../core/model/skip.js'
 import type { FamilyContext } from '../family/context/family.js'
-import type { HistoryEntry } from '../family/regions/history-entries.js'
+import { readAdminDocuments } from '../family/logins/admin-state.js'
+import { type HistoryEntry, withAdminRotations } from '../family/regions/history-entries.js'
 import { readStatus } from './status-report.js'
 
 /** The result of the `history` command. */
@@ -18,6 +19,8 @@ export interface HistoryReport {
     readonly state: 'lost' | 'skipped' | 'unknown'
     readonly error: LockstepError | null
   }[]
+  /** Why `admin-state` can't be read, so that the admins' rotations may be missing, or null. */
+  readonly adminError: LockstepError | null
 }
 
 /**
@@ -33,5 +36,14 @@ export async function readHistory(family: FamilyContext, skip?: Skip): Promise<H
   )
   const error = leftOut.find((region) => region.error)?.error
   if (error && leftOut.length === regions.length) throw error
-  return { family: family.settings.name, history, leftOut }
+  const covered = family.settings.regions.filter(
+    (name) => !leftOut.some(({ region }) => region === name),
+  )
+  const admins = await readAdminDocuments(family, covered)
+  return {
+    family: family.settings.name,
+    history: withAdminRotations(history, admins.documents),
+    leftOut,
+    adminError: admins.error,
+  }
 }

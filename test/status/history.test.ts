@@ -9,11 +9,13 @@ import { UntrustedText } from '../../src/core/text/printable.js'
 import { historyEntries } from '../../src/family/regions/history-entries.js'
 import { emptyState, type RegionState } from '../../src/family/state/document.js'
 import { type Attribution, beginOutage } from '../../src/family/state/outages.js'
+import { rotateAdmins } from '../../src/rotation/rotate-admins.js'
 import { readHistory } from '../../src/status/history-report.js'
 import { errorOf } from '../assertions/errors.js'
 import { expectScreen } from '../assertions/screens.js'
+import { failOverFromSource } from '../dr/outage-steps.js'
 import { skipping } from '../harness/skip.js'
-import { AP, EU, US } from '../world/layout.js'
+import { ADMIN_STATE, AP, EU, US } from '../world/layout.js'
 import { failBackOne, failOverOne } from '../world/recovery.js'
 import { rotatedWorld } from '../world/world.js'
 
@@ -109,3 +111,33 @@ function rowsOf(...states: RegionState[]): string[] {
     ({ at, kind, regions, result }) => `${Date.parse(at)} ${kind} ${regions} ${result}`,
   )
 }
+
+describe("the admins' rotations", () => {
+  async function withAdminRotation() {
+    const world = await rotatedWorld({ secondAdmin: true })
+    await world.run((family) => rotateAdmins(family, { confirm: world.confirm, reason: 'INC-7' }))
+    await world.time.pass(60_000)
+    return world
+  }
+
+  test('are listed among the other changes, without a lost Region', async () => {
+    const world = await withAdminRotation()
+    await failOverFromSource(world)
+    expect(await world.run(readHistory)).toMatchObject({
+      history: [
+        { kind: 'failover' },
+        { kind: 'rotate-admin', reason: 'INC-7', result: 'done' },
+        { kind: 'rotate' },
+      ],
+      adminError: null,
+    })
+  })
+
+  test("are said to be missing if the role can't read admin-state", async () => {
+    const world = await withAdminRotation()
+    world.calls.at({ name: 'GetSecretValue', secret: ADMIN_STATE }, 'deny', 'always')
+    const report = await world.run(readHistory)
+    expect(report).toMatchObject({ leftOut: [], adminError: { code: 'AWS_DENIED' } })
+    expectScreen('history-without-admins.txt', renderHistory(report))
+  })
+})

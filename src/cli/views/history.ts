@@ -10,6 +10,7 @@ import { Headline, Marked, paragraphs, Table } from '../render/blocks.js'
 const KIND_LABELS: Record<HistoryEntry['kind'], string> = {
   adopt: 'adopted password',
   rotate: 'rotation',
+  'rotate-admin': 'admin rotation',
   rollback: 'rollback',
   failover: 'failover from',
   failback: 'failback to',
@@ -26,7 +27,7 @@ const GENERATED_NAME = /[0-9a-f]{12}|\d{10}/
 
 /** Renders the history as a table, and names the Regions that it doesn't cover. */
 export function renderHistory(
-  { family, history, leftOut }: HistoryReport,
+  { family, history, leftOut, adminError }: HistoryReport,
   verbose = false,
 ): Block[] {
   const gaps = leftOut.map(
@@ -37,6 +38,10 @@ export function renderHistory(
         error?.text.lines,
       ),
   )
+  if (adminError) {
+    const text = "The admins' rotations may be missing, because lockstep can't read admin-state"
+    gaps.push(new Marked('warning', text, adminError.text.lines))
+  }
   const title =
     history.length > 0 ? `History of ${family}` : `Found no rotation or failover of ${family}`
   return paragraphs(new Headline(null, title), historyTable(history, verbose), gaps)

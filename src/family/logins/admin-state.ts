@@ -1,12 +1,20 @@
 // `admin-state` is the separate state in which `rotate admin` keeps the two admins' passwords.
 // Other commands read it to find out how to log in as an admin.
 
-import { LockstepError, Message } from '../../core/errors/errors.js'
+import {
+  catchExpected,
+  LockstepError,
+  Message,
+  throwIfInterrupted,
+  withoutErrors,
+} from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
 import type { Secret } from '../../core/text/secret.js'
 import type { AdminCluster, AdminCredential } from '../context/admin-passwords.js'
 import type { FamilyContext } from '../context/family.js'
 import { verifiedCredentials } from '../secrets/credentials.js'
+import type { RegionState } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 
@@ -54,6 +62,26 @@ export async function readAdminState(
     throw error.appendRemedy(
       `To make a change without admin-state, add --admin-password ${cluster.clusterId}=prompt.`,
     )
+  }
+}
+
+/**
+ * Reads `admin-state` in these Regions, whose clusters must have been listed. Returns the states that
+ * could be read, and the first error. A family without `admin-state` has neither.
+ * @throws {LockstepError} `INTERRUPTED`
+ */
+export async function readAdminDocuments(
+  { adminContext, io }: FamilyContext,
+  regions: readonly RegionName[],
+): Promise<{ documents: RegionState[]; error: LockstepError | null }> {
+  if (adminContext === null) return { documents: [], error: null }
+  const states = await Promise.all(
+    regions.map((region) => catchExpected(adminContext.states.read(region))),
+  )
+  throwIfInterrupted(io.signal)
+  return {
+    documents: withoutErrors(states).map(({ document }) => document),
+    error: states.find((state) => state instanceof LockstepError) ?? null,
   }
 }
 

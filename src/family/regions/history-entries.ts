@@ -16,7 +16,7 @@ import { type Attribution, currentOutage, hasLostExactly } from '../state/outage
 export interface HistoryEntry {
   readonly at: string
   /** What was done. To `adopt` is to keep a password that was set outside lockstep. */
-  readonly kind: DecisionKind | 'failover' | 'failback'
+  readonly kind: DecisionKind | 'rotate-admin' | 'failover' | 'failback'
   /**
    * How it has ended:
    * - `done`: every Region has got the password, or the family has failed back.
@@ -45,7 +45,22 @@ export interface HistoryEntry {
  * isn't listed. Neither is a failback that paused before it ended the outage in any Region.
  */
 export function historyEntries(states: readonly RegionState[]): HistoryEntry[] {
-  const entries = [...decisionEntries(mergeHistories(states)), ...outageEntries(states)]
+  return newestFirst([...decisionEntries(mergeHistories(states)), ...outageEntries(states)])
+}
+
+/** Returns a family's history together with the rotations that its `admin-state` remembers. */
+export function withAdminRotations(
+  entries: readonly HistoryEntry[],
+  adminStates: readonly RegionState[],
+): HistoryEntry[] {
+  const rotations = decisionEntries(mergeHistories(adminStates)).map(
+    (entry): HistoryEntry => ({ ...entry, kind: 'rotate-admin' }),
+  )
+  return newestFirst([...entries.toReversed(), ...rotations])
+}
+
+/** Sorts entries by their time. Of two with the same time, the later in the list counts as newer. */
+function newestFirst(entries: HistoryEntry[]): HistoryEntry[] {
   return entries.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).reverse()
 }
 

@@ -161,7 +161,7 @@ describe('text', () => {
     const { status } = await world.change('rotate')
     const reason = '\x1b[2J\n<script>\u202e'
     const forged = { ...status, history: status.history.map((entry) => ({ ...entry, reason })) }
-    expect(textOf(renderHistory({ ...forged, leftOut: [] }))).toContain(
+    expect(textOf(renderHistory({ ...forged, leftOut: [], adminError: null }))).toContain(
       '\\x1b[2J\\n<script>\\u202e',
     )
     const families = [{ ...(await world.run(checkFamily)), history: forged.history }]
