@@ -23,7 +23,7 @@ export default class Init extends FamilyCommand {
   static override description =
     `A cluster and its clones are a family. If lockstep.yaml exists, the new family is added to it. If you have several groups of clones, choose one with --cluster.
 
-Then it lists the family's missing secrets, and creates them empty if you agree. If admin-password names an empty secret, it offers to store the admin's password there. For a family that lockstep.yaml already has, it does only that.`
+Then it lists the family's missing secrets, and creates them empty if you agree. If admin-password names an empty secret, it stores the password of the last "rotate admin" there, or else asks for the admin's password. For a family that lockstep.yaml already has, it does only that.`
   static override examples = [
     'lockstep init payments --user app_crypto --secret hsm/payments/app_crypto',
     'lockstep init ledger --user ledger --cluster us-east-1/cluster-aaaaaaaaaaa',
@@ -55,7 +55,7 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
     region: searchRegionFlag,
     yes: Flags.boolean({
       char: 'y',
-      summary: 'Create the secrets without asking, and store no password',
+      summary: 'Create the secrets without asking, and ask for no password',
     }),
     file: Flags.string({
       summary: 'Write this file instead of lockstep.yaml',

@@ -1,4 +1,4 @@
-// Fills the admin's empty secrets for `lockstep init`, with a password that a person types.
+// Fills the admin's empty secrets for `lockstep init`, from `admin-state` or with a typed password.
 import { randomUUID } from 'node:crypto'
 import { scopeKey } from '../aws/aws.js'
 import type { AwsSecret } from '../aws/secret.js'
@@ -7,6 +7,7 @@ import { LockstepError } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import { withReprompt } from '../core/io/reprompt.js'
 import { formatCluster } from '../core/model/cluster.js'
+import { canonicalUser } from '../core/model/hsm-user.js'
 import { Skip } from '../core/model/skip.js'
 import { formatList } from '../core/text/format.js'
 import { Secret } from '../core/text/secret.js'
@@ -14,6 +15,7 @@ import { AdminPasswords } from '../family/context/admin-passwords.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { logInAdmin } from '../family/logins/admin-login.js'
 import { type AdminScope, adminScopeOf } from '../family/logins/admin-scope.js'
+import { readAdminDocuments } from '../family/logins/admin-state.js'
 import { activeClusters } from '../family/regions/targets.js'
 import { PROMPT_SOURCE, parseSecretSource } from '../family/settings/password-source.js'
 import {
@@ -21,6 +23,7 @@ import {
   type ClusterSettings,
   clusterAndRegionSettingsOf,
 } from '../family/settings/settings.js'
+import { generationById, mergeHistories } from '../family/state/history.js'
 import { readListings } from '../hsm/api/hsm-client.js'
 import { requireAdmin } from '../hsm/users/listed-users.js'
 
@@ -34,7 +37,8 @@ export interface AdminPasswordOffer {
 }
 
 /**
- * Asks for the admin's password, and stores it in `emptySecrets` once the source has accepted it.
+ * Stores the admin's password in `emptySecrets`. That is the password of the last finished
+ * `rotate admin`. If there is none, it asks for the password, which the source must accept.
  * Clusters with an `admin` or `admin-password` of their own get their own question, and the first
  * of them must accept the answer.
  * @param offer returns whether a person can be asked
@@ -62,8 +66,9 @@ export async function storeAdminPasswords(
     if (secrets.length === 0) continue
 
     const regions = secrets.map(({ scope }) => scope.region)
-    const mayAsk = offer({ name, regions, cluster: formatCluster(member) })
-    const password = mayAsk ? await askAndVerify(family, member) : null
+    let password = await readRotatedPassword(family, member)
+    if (password === null && offer({ name, regions, cluster: formatCluster(member) }))
+      password = await askAndVerify(family, member)
     if (password === null) {
       throw new LockstepError('SECRET_UNUSABLE', `${name} is empty in ${formatList(regions)}`, {
         instruction: "To store the admin's password there, run this in a terminal:",
@@ -83,6 +88,25 @@ export async function storeAdminPasswords(
 /** Returns a map key that is equal for clusters whose admins have the same password. */
 function credentialKey({ admin, adminPassword }: ClusterOrRegionSettings): string {
   return JSON.stringify([admin.name, adminPassword])
+}
+
+/**
+ * Returns the password that the last finished `rotate admin` has set, or null if no readable state
+ * knows of one. It reads every Region, since the state of a new Region is empty too.
+ */
+async function readRotatedPassword(
+  family: FamilyContext,
+  { admin }: ClusterSettings,
+): Promise<Secret | null> {
+  const { documents, error } = await readAdminDocuments(family, family.settings.regions)
+  const history = mergeHistories(documents)
+  const rotation = history.decisions.findLast(({ kind, endedAt }) => kind === 'rotate' && endedAt)
+  if (error && !rotation)
+    family.io.report({
+      type: 'warning',
+      message: error.text.withPrefix("Can't read admin-state: "),
+    })
+  return generationById(history, rotation?.generation)?.passwords[canonicalUser(admin)] ?? null
 }
 
 /** Returns a typed password that a cluster has accepted, or null if the person types none. */
