@@ -69,7 +69,7 @@ import {
   type RegionHealth,
   readableRegionsByName,
 } from './region-health.js'
-import { checkFormerSecrets, checkSecrets } from './secrets.js'
+import { checkAdminState, checkFormerSecrets, checkSecrets } from './secrets.js'
 
 /** The result of checking a family. It contains no password. Times are UTC, ISO 8601. */
 export interface FamilyCheck {
@@ -281,6 +281,8 @@ async function runChecks(
       checkUnlistedClones(family, reachableRegions, familyFindings),
     ),
   ])
+  const listings = checked.flatMap((health) => health.listings)
+  await settleAll(checked.map((health) => checkAdminState(health, listings)))
   throwIfInterrupted(io.signal)
   checkKeys(family, checked)
   checkInactiveUser(family, checked)

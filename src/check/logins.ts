@@ -312,7 +312,7 @@ async function checkAdmin(context: LoginContext, cluster: GuardedCluster): Promi
  * than the password that people get from `admin-password`.
  */
 async function checkRotatedAdmin(
-  { family, findings }: RegionHealth,
+  { family, findings, skip }: RegionHealth,
   cluster: GuardedCluster,
   credential: Credential,
 ): Promise<void> {
@@ -330,12 +330,11 @@ async function checkRotatedAdmin(
     )
   else if (!sameUser(credential.user, cluster.admin))
     findings.add('error', 'ADMIN_REFUSED', `only the second admin can log in on ${where}`, remedy)
-  else if (desired && !hasCredential(desired, credential))
-    findings.note(
-      'BEHIND',
-      `the admin's current password wasn't set on ${where}`,
-      '"rotate admin" sets it there.',
-    )
+  else if (desired && !hasCredential(desired, credential)) {
+    const message = `the admin's current password wasn't set on ${where}`
+    if (skip.lost.length === 0) findings.add('error', 'BEHIND', message, remedy)
+    else findings.note('BEHIND', message, 'After the failback, "rotate admin" sets it there.')
+  }
 }
 
 /**

@@ -1,6 +1,7 @@
 import type { AwsScope } from '../aws/aws.js'
 import { AwsSecret } from '../aws/secret.js'
 import { Message } from '../core/errors/errors.js'
+import { findUser } from '../core/model/hsm-user.js'
 import { describeFormerSecrets, formerSecretsOf } from '../family/regions/former-secrets.js'
 import { desiredPasswordName, historyOf, type Region } from '../family/regions/region.js'
 import { regionStatus } from '../family/regions/status.js'
@@ -8,7 +9,7 @@ import type { Findings } from '../family/results/findings.js'
 import { describeOutsideReplicas } from '../family/secrets/published-secret.js'
 import { type PasswordSource, parseSecretSource } from '../family/settings/password-source.js'
 import { type FamilySettings, settingsIn } from '../family/settings/settings.js'
-import { describeStateSecret } from '../family/state/secrets-manager-backend.js'
+import type { UserListing } from '../hsm/api/hsm-client.js'
 import type { RegionHealth } from './region-health.js'
 
 /**
@@ -32,7 +33,6 @@ export async function checkSecrets(
 
   for (const scope of settingsIn(family.settings, name))
     await findings.catchAsFinding(() => checkAdminSecret(health, scope, scope.adminPassword))
-  await findings.catchAsFinding(() => checkAdminState(health))
 }
 
 /** Adds a finding if applications may still read a secret that the next rotation would miss. */
@@ -121,14 +121,32 @@ async function checkAdminSecret(
   findings.add('error', 'SECRET_UNUSABLE', `${secret.label} is empty`, remedy)
 }
 
-/** Checks that `admin-state` is usable in this Region, without reading the passwords in it. */
-async function checkAdminState({ family, name, findings }: RegionHealth): Promise<void> {
-  const { adminState } = family.settings
-  if (adminState?.kind === 'file')
+/**
+ * Checks that `admin-state` is usable in a Region, without reading the passwords in it. Since
+ * `rotate admin` creates the second admin, an empty state beside that admin has probably been moved.
+ * @param listings the users of all Regions, because a cold one can't list its own
+ */
+export async function checkAdminState(
+  { family, name, clusters, findings, skip }: RegionHealth,
+  listings: readonly UserListing[],
+): Promise<void> {
+  const { adminContext, settings } = family
+  const { adminState, secondAdmin } = settings
+  if (clusters === null || adminContext === null || secondAdmin === undefined) return
+  const isFolder = adminState?.kind === 'file'
+  if (isFolder)
     findings.note(
       'NOT_IN_REGION',
       "admin-state is a folder, so only this host has the admins' passwords",
     )
-  else if (adminState)
-    await describeStateSecret(family.secretNamed(adminState.value, family.scopeOf(name)))
+  // The account that runs checks may be kept out of that folder on purpose.
+  const isEmpty = await findings.catchAsFinding(
+    () => adminContext.states.backendOf(name).isEmpty(),
+    isFolder ? 'note' : undefined,
+  )
+  // `rotate admin` refuses to run during an outage.
+  if (!isEmpty || skip.lost.length > 0) return
+  if (!listings.some(({ users }) => findUser(users, secondAdmin))) return
+  const message = `the admin-state in ${name} is empty, although ${secondAdmin.name} exists`
+  findings.add('error', 'STATE_UNUSABLE', message, { needs: 'admin-state' })
 }

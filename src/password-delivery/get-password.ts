@@ -185,7 +185,7 @@ async function getAdminPassword(
   if (generation && credential) return { ...credential, region, generation: generation.id }
   const remedy =
     document.decisions.length === 0
-      ? "The admins haven't been rotated yet, so admin-password has it."
+      ? "If you haven't rotated the admins yet, admin-password has it. If you have moved admin-state, copy the former state there."
       : 'Try the other admin with --user. For a cluster that a backup has started, add --at with its time.'
   throw new LockstepError(
     'PASSWORD_UNKNOWN',

@@ -101,7 +101,10 @@ describe('while a family is failed over', () => {
     expect(world.hooks).toEqual([])
     expect(world.calls.hsmWrites).toEqual([])
 
-    expect(await runFailback(world)).toMatchObject({ outcome: 'done', next: null })
+    expect(await runFailback(world)).toMatchObject({
+      outcome: 'done',
+      next: { command: { name: 'keys sync' } },
+    })
     expect((await startJob(world).result()).outcome).toBe('done')
   })
 

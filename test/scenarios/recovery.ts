@@ -85,6 +85,14 @@ async function requireReady(scenario: Scenario): Promise<void> {
     await runWithRemedies(scenario, { command: 'rotate', skip: [] })
     check = await runWithRemedies(scenario, line)
   }
+  // The second admin is older than `admin-state`, so there is no former state to copy.
+  if (
+    scenario.layout.secondAdmin === 'existing' &&
+    stepText(check?.next ?? null).includes('rotate admin')
+  ) {
+    await runWithRemedies(scenario, { command: 'admin', skip: [] })
+    check = await runWithRemedies(scenario, line)
+  }
   if (check?.ready.length !== world.settings.regions.length)
     checker.fail(4, "the family isn't ready after the last repair")
 }

@@ -43,6 +43,8 @@ function describeNote(note: PlanNote): string | string[] {
       return 'There is no rollback. If it stops, run it again.'
     case 'finishes-admin-rotation':
       return 'This finishes an earlier run, with the passwords that it has generated.'
+    case 'empty-admin-state':
+      return `${note.user} exists, but admin-state is empty in ${formatList(note.regions)}. If you have moved it, copy the former state there first. Only that has the passwords of cold clusters and backups.`
     case 'undoes-rotation': {
       const undone = `This undoes the rotation of ${formatMinute(note.at)}`
       return note.reason ? `${undone}, whose reason was: ${note.reason}` : `${undone}.`

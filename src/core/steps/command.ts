@@ -35,7 +35,7 @@ export const COMMANDS_WITH_PLAN = {
     'out',
   ],
   'dr failover': ['lost', 'start', 'skip', 'all', 'reason', 'out'],
-  'keys sync': ['from', 'to', 'skip'],
+  'keys sync': ['from', 'to', 'except', 'skip'],
   repair: ['current-password', 'restart', 'skip', 'take-over'],
   'rotate admin': ['take-over'],
   'rotate resume': ['skip', 'take-over', 'all'],

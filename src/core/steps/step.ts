@@ -22,6 +22,8 @@ export interface Step<Command extends AnyCommand = AnyCommand> {
 /** A change of the family that cures a finding. `nextStep` chooses the exact command for it. */
 export type RequiredChange =
   | { readonly needs: 'repair' | 'rotation' | 'admin-rotation' | 'failback' }
+  /** An empty `admin-state` needs a copy of the former one, or else a rotation of the admins. */
+  | { readonly needs: 'admin-state' }
   /** The inactive alternating user needs a new password, which a rotation gives it. */
   | { readonly needs: 'inactive-password' }
   /** `from` is a Region that has the keys. Without it, any may have them. */

@@ -6,6 +6,7 @@
 // - returning-clusters.ts reports what is still wrong with the clusters that have returned.
 // - preview-keys.ts lists the missing keys for a dry run.
 // - after-failback.ts chooses the next step.
+// - follow-ups.ts lists the tasks that come after that step.
 
 import { noteColdClusterCost } from '../../check/check-region.js'
 import { distinctBy } from '../../core/collections.js'
@@ -36,6 +37,7 @@ import type { RepairOptions } from '../../rotation/kinds/repair.js'
 import type { ChangeRequest, ChangeResult } from '../../rotation/model/change.js'
 import { type PlannedChange, planChange } from '../../rotation/run-change.js'
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
+import { findFollowUps } from './follow-ups.js'
 import { failbackKind } from './kind.js'
 import { previewKeys } from './preview-keys.js'
 import { type FailbackKeyOptions, FailbackRejoin } from './rejoin.js'
@@ -88,6 +90,8 @@ export async function failBack(
     const failbackPlan = plans.get(family)
     if (!failbackPlan || !change) return notFailedOverResult(family)
     const result = concludeFailback(failbackPlan, change)
+    if (result.changed && result.isOver && result.error === null)
+      return withFollowUps(result, failbackPlan, request)
     if (result.outcome !== 'planned') return result
     const { keys, findings } = await previewKeys(failbackPlan.plan, request)
     return { ...result, keys, findings: [...result.findings, ...findings] }
@@ -216,6 +220,19 @@ function concludeFailback(
     next,
     delivery,
   }
+}
+
+/** Makes the first follow-up the next step, unless there is one already. The others are notes. */
+function withFollowUps(
+  result: FailbackResult,
+  { plan, rejoin }: FailbackPlan,
+  { except, all }: FailbackRequest,
+): FailbackResult {
+  const followUps = findFollowUps(plan, rejoin, except)
+  const next = result.next ?? followUps[0]?.remedy ?? null
+  // A screen about several families shows only one family's step, so it needs every note.
+  const notes = all ? followUps : followUps.filter(({ remedy }) => remedy !== next)
+  return { ...result, next, findings: [...result.findings, ...notes] }
 }
 
 /**

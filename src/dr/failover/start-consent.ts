@@ -49,6 +49,7 @@ function namesCostOrRisk(note: PlanNote, { stages }: PlanEffects): boolean {
     case 'shares-keys':
     case 'no-admin-rollback':
     case 'finishes-admin-rotation':
+    case 'empty-admin-state':
     case 'replaces-damaged-state':
       return true
   }

@@ -25,7 +25,13 @@ export type Action =
   /** No command can help, so the reason's sentence is all there is. */
   | { readonly type: 'none' }
   | { readonly type: 'check'; readonly skip?: Names }
-  | { readonly type: 'keys sync'; readonly from: Names; readonly to?: Names; readonly skip: Names }
+  | {
+      readonly type: 'keys sync'
+      readonly from: Names
+      readonly to?: Names
+      readonly except?: Names
+      readonly skip: Names
+    }
   /** The remedy of an error or a finding, which may have no command. */
   | { readonly type: 'remedy'; readonly command?: AnyCommand | undefined }
 

@@ -229,11 +229,25 @@ function adviseRequiredChange(inputs: AdviceInputs, { needs }: RequiredChange): 
     case 'inactive-password':
       return advisePlainRotation(inputs)
     case 'admin-rotation':
-      return ROTATE_ADMINS
+    case 'admin-state':
+      return adviseUpdatingAdmins(inputs)
     case 'failback':
       return adviseFailback(inputs)
     case 'keys':
       return adviseKeySync(inputs)
+  }
+}
+
+/**
+ * Advises `rotate admin`, but only as the second choice if an `admin-state` is empty. A rotation
+ * would fill that too, but without the passwords that cold clusters and backups still have.
+ */
+function adviseUpdatingAdmins({ requiredChanges }: AdviceInputs): Advice {
+  if (!requiredChanges.some(({ needs }) => needs === 'admin-state')) return ROTATE_ADMINS
+  return {
+    action: { type: 'none' },
+    reason: 'if-admin-state-moved',
+    alternative: { ...ROTATE_ADMINS, reason: 'if-no-former-admin-state' },
   }
 }
 

@@ -35,7 +35,13 @@ const SENTENCES = {
   'if-password-unknown': "If you don't know the password, rotate:",
   'if-clone-unused': "If they won't, rotate once by hand:",
   'if-no-password-works': 'If no password works, rotate:',
+
+  // The admins
   'admins-differ': "Replace both admins' passwords on every HSM:",
+  'admins-from-backup': "Before you delete the started HSMs, update their admins' passwords:",
+  'if-admin-state-moved':
+    "If you have moved admin-state, copy each Region's former state there, as docs/admins.md shows.",
+  'if-no-former-admin-state': "Only if there is no former state, replace both admins' passwords:",
 
   // Unfinished changes
   'rotate-unfinished': 'Finish the rotation:',
@@ -51,6 +57,7 @@ const SENTENCES = {
 
   // Keys
   'keys-missing': 'Sync the missing keys, unless they were deleted on purpose:',
+  'keys-made-meanwhile': 'Copy the keys made meanwhile:',
   'keys-unshared': "Share the other user's keys, and then fail over again:",
   'other-user-owns-keys':
     'The other user probably owns the keys. To give it to the applications, rotate:',

@@ -33,7 +33,12 @@ function toCommand(action: Action, family: FamilyContext): AnyCommand | undefine
     case 'check':
       return family.command(action.type, { skip: action.skip })
     case 'keys sync':
-      return family.command(action.type, { from: action.from, to: action.to, skip: action.skip })
+      return family.command(action.type, {
+        from: action.from,
+        to: action.to,
+        except: action.except,
+        skip: action.skip,
+      })
     case 'dr failover':
       return failoverCommand(family, {
         lost: action.lost,

@@ -20,6 +20,8 @@ export interface StateBackend {
    * version that `write` has returned.
    */
   read(): Promise<StateVersion>
+  /** Tells whether nothing was ever written. This needs neither access to the text, nor its key. */
+  isEmpty(): Promise<boolean>
   /**
    * Tries to store `text` as the version that follows `after`.
    * @returns the version that follows `after`, or a later one. If its text isn't `text`, another

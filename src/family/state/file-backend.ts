@@ -26,6 +26,10 @@ export class FileBackend implements StateBackend {
     return this.#inFolder('read', readNewest)
   }
 
+  async isEmpty(): Promise<boolean> {
+    return (await this.#inFolder('read', findHighestNumber)) === 0
+  }
+
   write(after: StateVersion, text: Secret): Promise<StateVersion> {
     return this.#inFolder('write', async (folder, key) => {
       if (await mkdir(folder, { recursive: true, mode: 0o700 })) await syncFolder(dirname(folder))

@@ -1,4 +1,4 @@
-import type { AwsSecret } from '../../aws/secret.js'
+import type { AwsSecret, SecretDescription } from '../../aws/secret.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import type { Clock } from '../../core/io/clock.js'
 import { sha256Hex } from '../../core/sha256.js'
@@ -31,8 +31,12 @@ export class SecretsManagerBackend implements StateBackend {
   ) {}
 
   async read(): Promise<StateVersion> {
-    this.#arn ??= await describeStateSecret(this.secret)
+    this.#arn ??= (await describeStateSecret(this.secret)).arn
     return this.#newest((await this.secret.read()) ?? { id: this.#arn, text: null })
+  }
+
+  async isEmpty(): Promise<boolean> {
+    return (await describeStateSecret(this.secret)).isEmpty
   }
 
   async write(after: StateVersion, text: Secret): Promise<StateVersion> {
@@ -67,14 +71,14 @@ export class SecretsManagerBackend implements StateBackend {
 }
 
 /**
- * Checks that a state's secret has neither AWS's rotation nor replication, and returns its ARN.
+ * Checks that a state's secret has neither AWS's rotation nor replication, and describes it.
  * Only lockstep may write the secret, and each Region needs its own.
  * @throws {LockstepError} `SECRET_UNUSABLE`, `STATE_UNUSABLE`
  */
-export async function describeStateSecret(secret: AwsSecret): Promise<string> {
+async function describeStateSecret(secret: AwsSecret): Promise<SecretDescription> {
   const description = await secret.describe()
   secret.requireNoAwsRotation(description)
-  const { arn, primaryRegion, replicas } = description
+  const { primaryRegion, replicas } = description
   const copies = primaryRegion === null ? replicas : [secret.scope]
   if (copies.length > 0) {
     throw new LockstepError('STATE_UNUSABLE', `${secret.label} is replicated`, {
@@ -82,5 +86,5 @@ export async function describeStateSecret(secret: AwsSecret): Promise<string> {
       command: secret.promoteReplicasCommand(copies.map(({ region }) => region)),
     })
   }
-  return arn
+  return description
 }

@@ -2,6 +2,7 @@
 // run. It's a change of `family.adminContext`, whose users are the two admins, and whose state is
 // `admin-state`.
 
+import { findUser } from '../../core/model/hsm-user.js'
 import { type Credential, generatePassword } from '../../core/model/password.js'
 import { firstAdminCredential } from '../../family/logins/admin-state.js'
 import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
@@ -25,6 +26,7 @@ import {
   withCallerDecision,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
+import type { PlanNote } from '../model/plan-note.js'
 import { BASE_KIND } from './base.js'
 
 /** The kind of change that `rotateAdmins` runs. */
@@ -36,7 +38,7 @@ export const ADMINS_KIND: ChangeKind = {
   notes: (context) =>
     unfinishedGeneration(context)
       ? [{ type: 'finishes-admin-rotation' }]
-      : [{ type: 'no-admin-rollback' }],
+      : [...notesOnEmptyState(context), { type: 'no-admin-rollback' }],
   // It can't skip anything.
   remedyForUnusableRegion: () => null,
 }
@@ -103,6 +105,21 @@ function choosePasswords(
         : withGeneration(history, adopted)
   }
   return desiredEverywhere(context, withCallerDecision(context, history, next, { kind: 'rotate' }))
+}
+
+/**
+ * Returns a warning if `admin-state` seems to have been moved without its content. That is no
+ * reason to refuse, since a Region may be new, or the second admin may be older than lockstep.
+ */
+function notesOnEmptyState({ family, regions }: ChangeContext): PlanNote[] {
+  const { secondAdmin } = family.settings
+  const users = regions.flatMap(({ listings }) => listings).flatMap((listing) => listing.users)
+  const empty = regions
+    .map(({ region }) => region)
+    .filter(({ state }) => !state.damage && state.document.generations.length === 0)
+    .map(({ name }) => name)
+  if (!secondAdmin || !findUser(users, secondAdmin) || empty.length === 0) return []
+  return [{ type: 'empty-admin-state', user: secondAdmin.name, regions: empty }]
 }
 
 /** Returns the generation of an interrupted run, if any, which this run then finishes. */

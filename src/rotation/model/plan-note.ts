@@ -22,6 +22,12 @@ export type PlanNote =
   | { readonly type: 'nothing-to-resume' }
   | { readonly type: 'no-admin-rollback' }
   | { readonly type: 'finishes-admin-rotation' }
+  /** The second admin, `user`, exists, although `admin-state` has no password in these Regions. */
+  | {
+      readonly type: 'empty-admin-state'
+      readonly user: string
+      readonly regions: readonly RegionName[]
+    }
   | { readonly type: 'replaces-damaged-state'; readonly region: RegionName }
   /** These secrets have a current password, but lockstep.yaml no longer names them. */
   | { readonly type: 'former-secrets'; readonly names: readonly string[] }

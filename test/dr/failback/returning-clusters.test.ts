@@ -29,7 +29,7 @@ test("a failback isn't done if a returning cluster degrades while its keys are c
   world.calls.at({ name: 'replicateKey' }, () => world.hsms.clusterStates.set(A, 'DEGRADED'))
   expect(await failBackToSource(world)).toMatchObject({
     outcome: 'partial',
-    findings: [{ code: 'CLUSTER_UNUSABLE', region: US }],
+    findings: [{ code: 'CLUSTER_UNUSABLE', region: US }, { severity: 'note' }],
   })
 })
 

@@ -9,6 +9,8 @@ import { rotateAdmins } from '../../../src/rotation/rotate-admins.js'
 import { openClones } from '../../../src/users/clones.js'
 import { syncUser } from '../../../src/users/sync-user.js'
 import { errorOf } from '../../assertions/errors.js'
+import { commandsIn } from '../../assertions/screens.js'
+import { failBackToSource, failOverFromSource } from '../../dr/outage-steps.js'
 import { skipping } from '../../harness/skip.js'
 import { type ChangeOptions, change } from '../../world/changes.js'
 import {
@@ -401,4 +403,85 @@ test("a rotation of the admins can't skip a lost Region, and doesn't suggest tha
     'AWS_UNREACHABLE',
   )
   expect(world.calls.hsmWrites).toEqual([])
+})
+
+describe('an empty admin-state', () => {
+  function moveAdminState(world: World): void {
+    for (const region of world.settings.regions)
+      world.cloud.send(region, 'CreateSecret', { Name: 'moved' })
+    world.settings = { ...world.settings, adminState: { kind: 'secretsmanager', value: 'moved' } }
+  }
+
+  async function regionsWithFinding(world: World) {
+    const { findings } = await world.run(checkFamily)
+    return findings.filter(({ code }) => code === 'STATE_UNUSABLE').map(({ region }) => region)
+  }
+
+  test.each([
+    'cloudhsm-cli',
+    'cmu',
+  ] as const)('is found with %s until each Region has a copy, which keeps a cold cluster usable', async (utility) => {
+    const world = await withRotatedAdmins({ ...COLD, utility })
+    moveAdminState(world)
+    for (const [index, region] of [US, EU, AP].entries()) {
+      expect(await regionsWithFinding(world)).toEqual([US, EU, AP].slice(index))
+      world.cloud.write(region, 'moved', world.cloud.read(region, ADMIN_STATE) ?? '')
+    }
+    expect(await regionsWithFinding(world)).toEqual([])
+    expect(world.calls.matching({ name: 'GetSecretValue', secret: 'moved' })).toEqual([])
+
+    await failOverFromSource(world, { start: [AP] })
+    expect(world.acceptsPublished(AP)).toBe(true)
+  })
+
+  test("is found in a folder, without that folder's passphrase", async () => {
+    const world = await withRotatedAdmins()
+    world.settings = { ...world.settings, adminState: { kind: 'file', value: 'no-such-folder' } }
+    expect(await regionsWithFinding(world)).toEqual([US, EU, AP])
+  })
+
+  test('has rotate admin only as its second choice, whose plan warns too', async () => {
+    const world = await rotatedWorld({ secondAdmin: 'existing' })
+    const { state, next } = await world.run(checkFamily)
+    expect(state).toBe('not-ready')
+    expect(next?.command).toBeUndefined()
+    expect(commandsIn(next)).toEqual(['lockstep rotate admin payments'])
+
+    const { plan } = await startAdminRotation(world).result()
+    expect(plan?.notes).toContainEqual({
+      type: 'empty-admin-state',
+      user: SECOND_ADMIN,
+      regions: [US, EU, AP],
+    })
+    expect((await world.run(checkFamily)).state).toBe('ready')
+  })
+
+  test('is expected while there is no second admin', async () => {
+    const world = await rotatedWorld({ secondAdmin: true })
+    expect(await regionsWithFinding(world)).toEqual([])
+    const { plan } = await startAdminRotation(world).result()
+    expect(plan?.notes.map(({ type }) => type)).not.toContain('empty-admin-state')
+  })
+
+  test("doesn't come before a repair, and isn't reported during an outage", async () => {
+    const world = await rotatedWorld({ secondAdmin: 'existing' })
+    world.hsms.lock(USER, EU)
+    expect(commandsIn((await world.run(checkFamily)).next)[0]).toBe('lockstep repair payments')
+    await failOverFromSource(world)
+    expect(await regionsWithFinding(world)).toEqual([])
+  })
+})
+
+test("after the outage, only --admin-login calls a started cluster's outdated admin not ready", async () => {
+  const world = await withRotatedAdmins(COLD)
+  await failOverFromSource(world, { start: [AP] })
+  await failBackToSource(world)
+  expect((await world.run(checkFamily)).state).toBe('ready')
+  const { state, next } = await check(world)
+  expect(state).toBe('not-ready')
+  expect(commandsIn(next)).toEqual(['lockstep rotate admin payments'])
+
+  await startAdminRotation(world).result()
+  expect(world.hsms.accept(ADMIN, ADMIN_PASSWORD, AP)).toBe(false)
+  expect((await check(world)).state).toBe('ready')
 })

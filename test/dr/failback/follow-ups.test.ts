@@ -1,0 +1,97 @@
+import { expect, test } from '@jest/globals'
+import { renderResults } from '../../../src/cli/views/command-result.js'
+import { failbackView } from '../../../src/cli/views/failover.js'
+import type { FailbackRequest, FailbackResult } from '../../../src/dr/failback/failback.js'
+import { commandsIn, expectScreen } from '../../assertions/screens.js'
+import { skipping } from '../../harness/skip.js'
+import { AP, B, EU, type Layout, US } from '../../world/layout.js'
+import { failBackOne } from '../../world/recovery.js'
+import { rotatedWorld, type World } from '../../world/world.js'
+import { failOverFromSource } from '../outage-steps.js'
+
+const COLD_STANDBY: Layout = {
+  secondAdmin: true,
+  hooks: true,
+  clusters: [
+    { region: US, hsms: 2 },
+    { region: EU, hsms: 0 },
+  ],
+}
+const ROTATE_ADMIN = 'lockstep rotate admin payments'
+const LAST_SYNC = `lockstep keys sync payments --from ${EU}`
+
+function failBack(world: World, request?: Partial<FailbackRequest>): Promise<FailbackResult> {
+  world.setLost(US, false)
+  return world.run((family) => failBackOne(family, { confirm: world.confirm, ...request }))
+}
+
+/** Returns the command of the next step, and then those of the notes. */
+function tasksOf({ next, findings }: FailbackResult): string[] {
+  const notes = findings.filter(({ severity }) => severity === 'note')
+  return [next, ...notes.map(({ remedy }) => remedy)].flatMap((step) => commandsIn(step)[0] ?? [])
+}
+
+async function withStartedStandby(layout?: Layout): Promise<World> {
+  const world = await rotatedWorld({ ...COLD_STANDBY, ...layout })
+  await failOverFromSource(world, { start: [EU] })
+  return world
+}
+
+test('a failback from a started cluster is done, and names rotate admin before a last sync', async () => {
+  const result = await failBack(await withStartedStandby())
+  expect(result.outcome).toBe('done')
+  expect(tasksOf(result)).toEqual([ROTATE_ADMIN, LAST_SYNC])
+  expectScreen('failback-admins.txt', renderResults([result], failbackView()))
+})
+
+test('an unfinished rotation comes before rotate admin and the last sync', async () => {
+  const clusters = [...(COLD_STANDBY.clusters ?? []), { region: AP, hsms: 2 }]
+  const world = await rotatedWorld({ ...COLD_STANDBY, clusters })
+  await world.change('rotate', { pauseBefore: AP })
+  await failOverFromSource(world, { start: [EU] })
+  expect(tasksOf(await failBack(world))).toEqual([
+    'lockstep rotate resume payments',
+    ROTATE_ADMIN,
+    `${LAST_SYNC} --from ${AP}`,
+  ])
+})
+
+test("the inactive user's missed rotation comes before rotate admin and the last sync", async () => {
+  const world = await withStartedStandby({ alternate: true })
+  await world.change('rotate', { skip: skipping(US) })
+  await world.change('rotate', { skip: skipping(US) })
+  expect(tasksOf(await failBack(world))).toEqual([
+    'lockstep rotate start payments',
+    ROTATE_ADMIN,
+    LAST_SYNC,
+  ])
+})
+
+test.each<[string, Layout, Partial<FailbackRequest>, string[]]>([
+  ['without admin-state names no rotate admin', { secondAdmin: false }, {}, [LAST_SYNC]],
+  ['with CMU names no sync', { utility: 'cmu' }, {}, [ROTATE_ADMIN]],
+  ['with --no-keys names no sync', { secondAdmin: false }, { keys: false }, []],
+  ['that is a dry run names only itself', {}, { dryRun: true }, ['lockstep dr failback payments']],
+  [
+    'of several families keeps its step as a note',
+    {},
+    { all: true },
+    [ROTATE_ADMIN, ROTATE_ADMIN, LAST_SYNC],
+  ],
+])('a failback %s', async (_, layout, request, tasks) => {
+  expect(tasksOf(await failBack(await withStartedStandby(layout), request))).toEqual(tasks)
+})
+
+test("the last sync leaves out the family's keys that the failback has left out", async () => {
+  const world = await withStartedStandby({ secondAdmin: false })
+  world.hsms.makeKey(B, 'destroyed')
+  const result = await failBack(world, { all: true, except: ['destroyed', 'of-another-family'] })
+  expect(tasksOf(result)).toEqual([`${LAST_SYNC} --except destroyed`])
+})
+
+test('a failback names no rotate admin while another Region is still lost', async () => {
+  const world = await withStartedStandby({
+    clusters: [...(COLD_STANDBY.clusters ?? []), { region: AP, hsms: 2 }],
+  })
+  expect(tasksOf(await failBack(world, { skip: skipping(AP) }))).not.toContain(ROTATE_ADMIN)
+})
