@@ -46,10 +46,9 @@ describe("a password's age", () => {
     expect(await ageOf(world)).toEqual(before)
   })
 
-  test("isn't passed on to the added user's password", async () => {
-    const world = await withAddedUser(QUARTERLY)
+  test('begins anew when the only password is replaced by hand', async () => {
+    const world = await rotatedWorld(QUARTERLY)
     await world.time.pass(100 * DAY_MS)
-    await world.change('repair', giving(world))
     await changeByHand(world, USER, BY_HAND)
     expect((await runJob(world)).outcome).toBe('not-due')
   })
@@ -120,7 +119,7 @@ describe.each(UTILITIES)('with %s', (utility) => {
   test('an undo restores the known user, if the added one has got no write', async () => {
     const world = await withAddedUser({ utility })
     world.calls.at({ name: 'setPassword' }, () =>
-      world.calls.at({ name: 'login' }, () => world.hsms.lock(USER, US)),
+      world.calls.at({ name: 'login' }, () => world.hsms.lock(USER, world.hsms.in(US)[0]?.hsmId)),
     )
     const { undone, next } = await world.change('rotate')
     expect(undone).toEqual([US])

@@ -204,7 +204,11 @@ export function adoptedGeneration(
   now: number,
 ): Generation {
   const generation = newGeneration(credentials, 'given', now)
-  const times = credentials.flatMap((credential) => firstStoredAt(history, credential) ?? [])
+  // A generation has only one age. So if its oldest password is replaced by hand, the others still
+  // count as that old, which at worst makes the next rotation early.
+  const times = history.generations
+    .filter((stored) => credentials.some((credential) => hasCredential(stored, credential)))
+    .map(storedSince)
   if (times.length === 0) return generation
   return { ...generation, since: isoTime(Math.min(...times.map(Date.parse))) }
 }
@@ -212,15 +216,6 @@ export function adoptedGeneration(
 /** Returns the time from which a generation's age counts: when its oldest password was stored. */
 export function storedSince({ since, createdAt }: Generation): string {
   return since ?? createdAt
-}
-
-/** Returns when a password was first stored, or undefined if the history lacks it. */
-function firstStoredAt({ generations }: History, credential: Credential): string | undefined {
-  const first = generations.find((generation) => hasCredential(generation, credential))
-  if (first === undefined) return undefined
-  // `since` can only be about this password if the generation of that time has been dropped.
-  const isAboutAnother = generations.some(({ createdAt }) => createdAt === first.since)
-  return isAboutAnother ? first.createdAt : storedSince(first)
 }
 
 /** Returns the history with one more generation, which no decision chooses. */
