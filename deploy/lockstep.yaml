@@ -1,9 +1,4 @@
 defaults:
-  # The Terraform module's policies rely on the prefixes lockstep/, hsm/ and hsm-admin/.
-  state: secretsmanager:lockstep/{family}
-  # If two users alternate, leave out {user}, here and in the module's secret_names.
-  secret: hsm/{family}/{user}
-  admin-password: secretsmanager:hsm-admin/{family}
   every: 90d
   notify: [sns:lockstep]
   # Edit this. A cluster in another account names its own role: { cluster: REGION/ID, role-arn: ARN }
@@ -17,6 +12,12 @@ families:
     cold: [] # clusters without HSMs, and Regions that have only copied backups
     users: [app_crypto]
     admin: admin
+    # These three secrets are in the Terraform module's secret_names too. Its policies rely on the
+    # prefixes hsm-admin/, lockstep/ and hsm/.
+    admin-password: secretsmanager:hsm-admin/payments
+    state: secretsmanager:lockstep/payments
+    # If two users alternate, leave out {user}, here and in secret_names.
+    secret: hsm/payments/{user}
     # For "lockstep rotate admin". Add hsm-admin/payments/state to the module's secret_names too:
     # second-admin: admin2
-    # admin-state: secretsmanager:hsm-admin/{family}/state
+    # admin-state: secretsmanager:hsm-admin/payments/state

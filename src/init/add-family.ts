@@ -121,7 +121,7 @@ function requireSameFamily(
   { name, users, state, secret, alternate }: NewFamily,
 ): void {
   const { members, file } = settings
-  const location = state && parsePasswordSource(state.replaceAll('{family}', name), dirname(file))
+  const location = state && parsePasswordSource(state, dirname(file))
   const agreements = {
     '--user': users.every((user) => settings.users.map(formatUser).includes(user)),
     '--cluster': refs.every((ref) => members.some(({ clusterId }) => clusterId === ref.clusterId)),
@@ -235,7 +235,7 @@ function formatSettings(
   )
   const example = secret
     ? undefined
-    : unlessDefault('secret', `hsm/{family}${alternate ? '' : '/{user}'}`)
+    : unlessDefault('secret', `hsm/${name}${alternate ? '' : '/{user}'}`)
   return example ? [...lines, withComment(`# secret: ${example}`, secretComment)] : lines
 }
 

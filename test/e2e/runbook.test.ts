@@ -248,13 +248,13 @@ function describeSettings(port: number): object {
       source: `${US}/${source}`,
       [hsms > 0 ? 'destinations' : 'cold']: [`${standby}/${clone}`],
       users,
+      state: `secretsmanager:lockstep/${name}`,
+      secret: `hsm/${name}`,
       ...(users.length > 1 ? { alternate: true } : { 'before-change': hook('stop') }),
     },
   ])
   const defaults = {
     'admin-password': 'env:ADMIN',
-    state: 'secretsmanager:lockstep/{family}',
-    secret: 'hsm/{family}',
     'after-change': hook('start'),
     every: '1h',
   }

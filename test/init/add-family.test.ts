@@ -30,8 +30,8 @@ function namedClusters(...refs: string[]): ClusterSelector {
 }
 
 describe('init', () => {
-  const FAMILIES = `# Ours\nversion: 1\nfamilies:\n    old:   # kept\n        source: ${A}\n# between\n        users: [old]\n`
-  const DEFAULTS = '\n# For all\ndefaults:\n    state: secretsmanager:lockstep/{family}\n'
+  const FAMILIES = `# Ours\nversion: 1\nfamilies:\n    old:   # kept\n        source: ${A}\n# between\n        users: [old]\n        state: file:old\n`
+  const DEFAULTS = '\n# For all\ndefaults:\n    state: secretsmanager:lockstep/default\n'
   let file: string
   beforeEach(() => {
     file = home.path('lockstep.yaml')
@@ -48,7 +48,7 @@ describe('init', () => {
     await addFamily(namedClusters(), { name: 'added', users: ['app'], file })
     const text = await readFile(file, 'utf8')
     expect(text.replace(/ {4}added:\n( .*\n)+/, '')).toBe(FAMILIES + DEFAULTS)
-    expect((await readSettingsFile(file)).family('added').state.value).toBe('lockstep/added')
+    expect((await readSettingsFile(file)).family('added').state.value).toBe('lockstep/default')
   })
 
   test("a second family follows the first one's last comment", async () => {
@@ -110,6 +110,7 @@ describe('init', () => {
     ['a path as the name', { name: '../new' }, 'USAGE'],
     ["AWS's own user", { users: ['kmsuser'] }, 'USAGE'],
     ['a state without its kind', { users: [], state: 'lockstep/new' }, 'USAGE'],
+    ['a state with {family}', { users: [], state: 'file:{family}' }, 'USAGE'],
     ["another family's user", { users: ['old'] }, 'SETTINGS_INVALID'],
     ['--alternate with one user', { alternate: true }, 'SETTINGS_INVALID'],
   ])('%s leaves the file unchanged', async (_, flags, code) => {

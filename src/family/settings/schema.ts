@@ -15,6 +15,7 @@ import { PASSWORD_SOURCE_PATTERN, SOURCE_FORMS } from './password-source.js'
 
 const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 const CLUSTER_FORM = 'REGION/CLUSTER-ID, as lockstep clusters list shows it'
+const STATE_FORM = 'file:DIR or secretsmanager:NAME, not an ARN'
 
 const text = stringMatching(/^[^\0]+$/, 'text')
 const region = parsedString(
@@ -24,13 +25,16 @@ const region = parsedString(
 const location = parsedString(parseLocation, CLUSTER_FORM)
 const admin = parsedString(parseAdmin, "an admin's name")
 const passwordSource = stringMatching(PASSWORD_SOURCE_PATTERN, SOURCE_FORMS)
-const state = stringMatching(
-  /^(secretsmanager:([\w/+=.@-]|\{family\})+|file:.+)$/,
-  'file:DIR or secretsmanager:NAME, not an ARN',
-)
+const state = z
+  .string(`must be ${STATE_FORM}`)
+  .refine((location) => !location.includes('{family}'), {
+    error: "can't contain {family}, or renaming the family would lose its passwords",
+    abort: true,
+  })
+  .regex(/^(secretsmanager:[\w/+=.@-]+|file:.+)$/, `must be ${STATE_FORM}`)
 const secret = stringMatching(
   /^([\w/+=.@-]|\{family\}|\{user\})+$/,
-  "a secret's name, such as hsm/{family}/{user}, not an ARN",
+  "a secret's name, such as hsm/payments/{user}, not an ARN",
 )
 const roleArn = stringMatching(/^arn:[\w-]+:iam::\d{12}:role\/\S+$/, 'the ARN of an IAM role')
 const receiver = stringMatching(

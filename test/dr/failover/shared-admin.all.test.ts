@@ -29,10 +29,11 @@ test('failovers of five families cost their common admin one failed login for ea
   const defaults = {
     source: `${US}/${A}`,
     destinations: [`${EU}/${B}`],
-    state: 'secretsmanager:{family}',
     'admin-password': 'env:RIGHT',
   }
-  const families = Object.fromEntries(NAMES.map((name) => [name, { users: [name] }]))
+  const families = Object.fromEntries(
+    NAMES.map((name) => [name, { users: [name], state: `secretsmanager:${name}` }]),
+  )
   const LOCKSTEP_FILE = join(fleet.dir, 'lockstep.yaml')
   await writeFile(LOCKSTEP_FILE, JSON.stringify({ defaults, families }))
   Object.assign(process.env, fleet.env, {
@@ -64,7 +65,7 @@ test('failovers of five families cost their common admin one failed login for ea
   // Exit code 3 would say that nothing has changed.
   await fleet.fault('failures', '--user=CU:p1', '--count=5', `--cluster=${B}`)
   await fleet.fault('failures', '--user=CU:p2', '--count=5', `--cluster=${B}`)
-  const failing = { ...families, p2: { users: ['p2'], 'admin-password': 'env:UNSET' } }
+  const failing = { ...families, p2: { ...families['p2'], 'admin-password': 'env:UNSET' } }
   await writeFile(LOCKSTEP_FILE, JSON.stringify({ defaults, families: failing }))
   expect(await failOver('--all')).toBe(6)
   expect(await failOver('--all')).toBe(3)

@@ -72,6 +72,8 @@ beforeAll(async () => {
   settings.families.signing = {
     source: `${EU}/${C}`,
     users: ['app_crypto'],
+    'admin-password': 'secretsmanager:hsm-admin/signing',
+    state: 'secretsmanager:lockstep/signing',
     secret: 'prod/pin',
     'role-arn': `arn:aws:iam::${MEMBER}:role/lockstep-rotate`,
     'search-regions': [EU],
@@ -119,7 +121,7 @@ describe('the policies', () => {
         readDeployFile('lockstep.yaml').match(/(?<=admin-\w+: secretsmanager:).+/g) ?? []
       for (const family of ['payments', 'hsm', 'lockstep', 'admin', 'state']) {
         const allowed = names.map((name) => {
-          const resource = `arn:aws:secretsmanager:${EU}:${HOME}:secret:${name.replace('{family}', family)}-AbC123`
+          const resource = `arn:aws:secretsmanager:${EU}:${HOME}:secret:${name.replace('payments', family)}-AbC123`
           return actions.filter((action) => allows(job_policies.check, { action, resource }))
         })
         expect(allowed).toEqual(Array(2).fill(['secretsmanager:DescribeSecret']))

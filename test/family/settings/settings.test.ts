@@ -13,13 +13,14 @@ import { tempFolders } from '../../harness/temp-folder.js'
 
 const US = 'us-east-1/cluster-aaaaaaaaaaa'
 const ROTATED_ADMINS = 'second-admin: two, admin-state: secretsmanager:admins'
+const OTHER_STATE = 'state: secretsmanager:lockstep/other'
 const EU = 'eu-west-1/cluster-bbbbbbbbbbb'
 /** A valid lockstep.yaml. The keys that a test adds to the family begin in line 9. */
 const BASE = `version: 1
 defaults:
   source: ${US}
   users: [app]
-  state: secretsmanager:lockstep/{family}
+  state: secretsmanager:lockstep/payments
 families:
   payments:
     every: 90d
@@ -38,7 +39,7 @@ describe("an entry of families with a setting's name", () => {
   })
 
   test("is a family if it's a map", () => {
-    expect(parseSettings(BASE.replace('payments', 'admin'), 'file').family().name).toBe('admin')
+    expect(parseSettings(BASE.replace('payments:', 'admin:'), 'file').family().name).toBe('admin')
   })
 
   test('takes before-change with it if it is an after-change that is ignored', () => {
@@ -128,7 +129,7 @@ test('--profile moves a Region with only backups only if that cannot change its 
 
 test('paths and commands are relative to lockstep.yaml', () => {
   const settings = parse(
-    'state: file:{family}',
+    'state: file:payments',
     'state-key: file:~/key',
     'admin-password: command:./get',
     'utility: cmu',
@@ -177,6 +178,9 @@ describe('mistakes', () => {
     ['bake-time must be a duration', ['bake-time: 30']],
     ['bake-time must be at most', ['bake-time: 61m']],
     ['state must be', ['state: secretsmanager:arn:aws:secretsmanager:us-east-1:1:secret:a']],
+    ["state can't contain {family}", ['state: secretsmanager:lockstep/{family}']],
+    ["state can't contain {family}", ['state: file:/var/{family}']],
+    ["admin-state can't contain {family}", ['admin-state: file:{family}', 'second-admin: two']],
     ['secret must contain {user}', ['secret: hsm', 'users: [a, b]']],
     ["secret can't contain {user}", ['secret: hsm/{user}', 'users: [a, b]', 'alternate: true']],
     ['alternate needs exactly two', ['alternate: true', 'users: [a, CO:b]']],
@@ -199,6 +203,13 @@ describe('mistakes', () => {
     const { code, message } = await errorOf(() => parse(...lines))
     expect(code).toBe('SETTINGS_INVALID')
     expect(message).toContain(`line 9: ${words}`)
+  })
+
+  test('a second user for one secret is offered a second family, which keeps its name', async () => {
+    const { message } = await errorOf(() => parse('secret: hsm', 'users: [app, batch]'))
+    expect(message).toContain('second family')
+    const second = `other: {users: [batch], secret: batch, ${OTHER_STATE}}`
+    expect(parse(`secret: hsm\n  ${second}`).secret).toBe('hsm')
   })
 
   test("if only some clusters have a secret, the others' applications aren't forgotten", async () => {
@@ -247,7 +258,7 @@ describe('mistakes', () => {
 describe('several families', () => {
   test.each([
     '{evry: 1d}',
-    '{users: [b, b]}',
+    `{users: [b, b], ${OTHER_STATE}}`,
     'text',
   ])('the mistaken family %s leaves the others usable', async (entry) => {
     const file = parseSettings(`${BASE}  other: ${entry}`, 'a.yaml')
@@ -281,7 +292,8 @@ describe('several families', () => {
       `source: us-east-1/cluster-ddddddddddd, admin-password: secretsmanager:admin, ${ROTATED_ADMINS}`,
     ],
   ])("two families can't share %s", async (_, own, other) => {
-    const error = await errorOf(() => parse(`${own}\n  other: {${other}}`))
+    const keys = other.includes(' state:') ? other : `${other}, ${OTHER_STATE}`
+    const error = await errorOf(() => parse(`${own}\n  other: {${keys}}`))
     expect(error.message).toContain("of family other can't share")
   })
 
@@ -290,12 +302,17 @@ describe('several families', () => {
     ["a secret's name in different Regions", 'secret: hsm', `source: ${EU}`],
     ["a secret's name in different accounts", 'secret: hsm', 'users: [b], profile: two'],
   ])('two families can share %s', (_, shared, other) => {
-    expect(() => parse('profile: one', `${shared}\n  other: {${shared}, ${other}}`)).not.toThrow()
+    expect(() =>
+      parse('profile: one', `${shared}\n  other: {${shared}, ${other}, ${OTHER_STATE}}`),
+    ).not.toThrow()
   })
 
   test('two families of the same clusters can share rotated admins', () => {
     expect(() =>
-      parse(...ROTATED_ADMINS.split(', '), `\n  other: {users: [b], ${ROTATED_ADMINS}}`),
+      parse(
+        ...ROTATED_ADMINS.split(', '),
+        `\n  other: {users: [b], ${ROTATED_ADMINS}, ${OTHER_STATE}}`,
+      ),
     ).not.toThrow()
   })
 

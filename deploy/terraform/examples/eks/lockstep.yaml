@@ -2,9 +2,6 @@
 # own role, and a person with AWS_PROFILE or --profile. Each then assumes these roles.
 
 defaults:
-  state: secretsmanager:lockstep/{family}
-  secret: hsm/{family}
-  admin-password: secretsmanager:hsm-admin/{family}
   every: 90d
   notify: [sns:lockstep]
 
@@ -21,6 +18,9 @@ families:
         role-arn: arn:aws:iam::777788889999:role/lockstep-rotate
     users: [app_a, app_b]
     alternate: true
+    state: secretsmanager:lockstep/payments
+    secret: hsm/payments
+    admin-password: secretsmanager:hsm-admin/payments
     # Uncomment the rest in step 7 of docs/production-eks.md. The hook waits until External Secrets has
     # copied the new login, and then replaces the pods. Its first line leaves out a Region without EKS.
     # wait-for-logout: 10m
