@@ -18,7 +18,7 @@ import {
   identitiesWithoutPassword,
   includesCredentials,
 } from '../../family/secrets/credentials.js'
-import type { Generation } from '../../family/state/document.js'
+import { type Generation, isAfterChangeOwed } from '../../family/state/document.js'
 import {
   desiredGeneration,
   fallbackGeneration,
@@ -121,9 +121,9 @@ function generationFor(
     fallback !== undefined &&
     credentialsOf(settings, fallback).length < credentialsOf(settings, interrupted).length
   const finishesChange =
-    changing?.owesAfterChange &&
+    isAfterChangeOwed(state) &&
     settings.secret !== undefined &&
-    (inFlight.get(region.name)?.generation === changing.generation || addsUser)
+    (inFlight.get(region.name)?.generation === changing?.generation || addsUser)
   const generation = (finishesChange ? interrupted : fallback) ?? desiredGeneration(state)
   return credentialsOf(settings, generation).length > 0 ? generation : undefined
 }

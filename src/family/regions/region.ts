@@ -182,9 +182,10 @@ export function driftedCredentials(
   region: Region,
   history: History,
 ): Credential[] {
-  const { clusters, lastPublished, changing } = region.state.document
+  const { document } = region.state
+  const { clusters, lastPublished, changing } = document
   const isVerified = region.clusters.some(({ clusterId }) => clusters[clusterId]?.verifiedAt)
-  const isPublishing = changing?.owesAfterChange && changing.generation === lastPublished
+  const isPublishing = isAfterChangeOwed(document) && changing?.generation === lastPublished
   if (!isVerified && (lastPublished === null || isPublishing)) return []
   return publishedCredentials(settings, region).filter(
     (credential) => !isKnownCredential(history, credential),
