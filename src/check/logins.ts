@@ -15,8 +15,8 @@ import { type GuardedCluster, LoginGuard, type LoginResult } from '../family/log
 import { type ActiveCluster, activeClusters, requireChangeable } from '../family/regions/targets.js'
 import { watchForChange } from '../family/regions/watch.js'
 import {
-  credentialFor,
   hasAllCredentials,
+  inactiveCredential,
   onePerIdentity,
   verifiedCredentials,
 } from '../family/secrets/credentials.js'
@@ -24,7 +24,12 @@ import { findSkippedCluster } from '../family/settings/skip.js'
 import { desiredGeneration, hasCredential, hasPasswordFor } from '../family/state/history.js'
 import type { StoredState } from '../family/state/stored-state.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
-import { type HsmClient, HsmFailure, readListings } from '../hsm/api/hsm-client.js'
+import {
+  type HsmClient,
+  HsmFailure,
+  isUnusableAnswer,
+  readListings,
+} from '../hsm/api/hsm-client.js'
 import { SessionPool } from '../hsm/api/session-pool.js'
 import {
   describeMissingOrLocked,
@@ -216,7 +221,7 @@ async function tryInactiveUser(
   if (!settings.alternate || options.isFailover || !cluster.state || credentials.length === 0)
     return []
   const verified = verifiedCredentials(settings, cluster.state.document, cluster.clusterId)
-  const inactive = verified.find(({ user }) => !credentialFor([user], credentials))
+  const inactive = inactiveCredential(verified, credentials)
   if (inactive === undefined) {
     const noPasswordMessage = `the inactive user has no verified password on ${formatCluster(cluster)}`
     // A cluster that has started from a backup should have got both users' passwords together.
@@ -260,10 +265,7 @@ async function listKeys(
     }
     health.keys.push(...listings)
   } catch (error) {
-    // HSMs that work may give no usable listing, for example while applications keep deleting keys.
-    const hasAnswered =
-      error instanceof HsmFailure && (error.kind === 'busy' || error.code === 'UTILITY_FAILED')
-    if (!hasAnswered || options.isFailover) throw error
+    if (!isUnusableAnswer(error) || options.isFailover) throw error
     const message = error.text.withPrefix("couldn't list the keys: ")
     health.findings.add('unknown', 'KEYS_UNKNOWN', message, 'If that lasts, check with --no-keys.')
     await sessions.close()

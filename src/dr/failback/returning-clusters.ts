@@ -12,8 +12,8 @@ import { describeFailedLogins, noKeysError } from '../../family/logins/login.js'
 import { type Region, relistClusters } from '../../family/regions/region.js'
 import { requireChangeable } from '../../family/regions/targets.js'
 import { type Finding, Findings } from '../../family/results/findings.js'
-import { credentialFor, verifiedCredentials } from '../../family/secrets/credentials.js'
-import { HsmFailure } from '../../hsm/api/hsm-client.js'
+import { inactiveCredential, verifiedCredentials } from '../../family/secrets/credentials.js'
+import { isUnusableAnswer } from '../../hsm/api/hsm-client.js'
 import type { RegionSnapshot, RejoinContext } from '../../rotation/model/change-kind.js'
 
 /**
@@ -47,7 +47,7 @@ export async function checkAlternatingUsers(
   await sessions.closeBroken(clusters, family.clock, 'user')
   for (const cluster of clusters) {
     const verified = verifiedCredentials(family.settings, region.state.document, cluster.clusterId)
-    const inactive = verified.find(({ user }) => !credentialFor([user], [active]))
+    const inactive = inactiveCredential(verified, [active])
     const login = inactive && (await guard.tryPassword(cluster, inactive))
     if (login && !login.isAccepted) {
       const message = describeFailedLogins(formatCluster(cluster), inactive.user, login.failures)
@@ -55,8 +55,7 @@ export async function checkAlternatingUsers(
     }
     const keys = await catchExpected(guard.listKeys(cluster, active))
     // `--no-keys` must remain the way past HSMs that answer, but give no usable listing.
-    if (keys instanceof HsmFailure && (keys.kind === 'busy' || keys.code === 'UTILITY_FAILED'))
-      continue
+    if (isUnusableAnswer(keys)) continue
     if (keys instanceof LockstepError) throw keys
     if (keys.every(isPublicKey)) findings.addError(noKeysError(active.user.name, cluster), 'error')
   }

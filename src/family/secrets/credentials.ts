@@ -82,6 +82,14 @@ export function verifiedCredentials(
   })
 }
 
+/** Returns the candidate that belongs to the inactive alternating user, who isn't in `active`. */
+export function inactiveCredential(
+  candidates: readonly Credential[],
+  active: readonly Credential[],
+): Credential | undefined {
+  return candidates.find(({ user }) => !credentialFor([user], active))
+}
+
 /** Tells whether a list has this user with this password. */
 export function includesCredential(
   credentials: readonly Credential[],

@@ -404,6 +404,14 @@ export class HsmFailure extends LockstepError {
 }
 
 /**
+ * Tells whether an error means that the HSMs have answered, but with nothing usable. That can happen
+ * on HSMs that work, for example if applications keep deleting keys while those are listed.
+ */
+export function isUnusableAnswer(error: unknown): error is HsmFailure {
+  return error instanceof HsmFailure && (error.kind === 'busy' || error.code === 'UTILITY_FAILED')
+}
+
+/**
  * The error that parsers throw for output in an unknown format, because lockstep never guesses what
  * output means. `Dialog` turns it into the `HsmFailure` `not-understood`.
  */
