@@ -70,7 +70,7 @@ test("the inactive user's missed rotation comes before rotate admin and the last
 test.each<[string, Layout, Partial<FailbackRequest>, string[]]>([
   ['without admin-state names no rotate admin', { secondAdmin: false }, {}, [LAST_SYNC]],
   ['with CMU names no sync', { utility: 'cmu' }, {}, [ROTATE_ADMIN]],
-  ['with --no-keys names no sync', { secondAdmin: false }, { keys: false }, []],
+  ['with --no-keys, which may have no route, names neither', {}, { keys: false }, []],
   ['that is a dry run names only itself', {}, { dryRun: true }, ['lockstep dr failback payments']],
   [
     'of several families keeps its step as a note',
