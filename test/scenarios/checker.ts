@@ -3,6 +3,7 @@ import { LockstepError } from '../../src/core/errors/errors.js'
 import type { RunEvent } from '../../src/core/io/io.js'
 import type { Credential } from '../../src/core/model/password.js'
 import type { Secret } from '../../src/core/text/secret.js'
+import { includesCredentials } from '../../src/family/secrets/credentials.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
@@ -265,6 +266,8 @@ export class Checker {
     // Promise 8 adds the Regions that are changing, but aren't said to be stopped.
     const promise = changing ? 8 : 1
     this.#requireAccepted(promise, region, world.published(region))
+    if (world.applications.formerSecrets.size > 0)
+      this.#requireAccepted(promise, region, world.readByApplications(region))
     if (this.#stopped.has(region))
       this.fail(promise, `the applications in ${region} are stopped, but its state doesn't say so`)
     if (!this.#restarting.has(region)) return
@@ -356,7 +359,7 @@ export class Checker {
     const hsms = this.world.hsms
       .in(region)
       .filter(({ hsmId, state }) => state === 'ACTIVE' && !run.skip.includes(hsmId))
-    const refusing = hsms.find((hsm) => !this.accepts(hsm, this.world.published(region)))
+    const refusing = hsms.find((hsm) => !this.accepts(hsm, this.world.readByApplications(region)))
     if (refusing)
       this.fail(3, `run ${pid} says that ${region} works, but ${refusing.hsmId} refuses`)
   }
@@ -388,6 +391,8 @@ export class Checker {
         (credential) => credential.user.name === user.name && credential.password.equals(password),
       ),
     )
+    if (!includesCredentials(published, this.world.readByApplications(region)))
+      this.fail(3, `${region} is said to be right, but its applications read an outdated secret`)
     if (!hasPublishedDesired || this.world.state(region)?.changing)
       this.fail(3, `${region} is said to be right, but is behind or changing`)
   }

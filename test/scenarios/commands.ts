@@ -95,13 +95,13 @@ export interface Claims {
 
 /**
  * Runs a command line through the function that the real command calls, and returns its claims.
- * @param plans gets each plan that the command shows
+ * @param onPlan gets each plan that the command shows
  */
 export async function runCommand(
   context: ScenarioContext,
   family: FamilyContext,
   line: CommandLine,
-  plans: PlanSummary[],
+  onPlan: (plan: PlanSummary) => void,
 ): Promise<Claims> {
   const { world } = context
   const { command, retry, adminLogin, noKeys, current = [], answersAfterMs } = line
@@ -120,7 +120,7 @@ export async function runCommand(
     skip,
     isInteractive: answersAfterMs !== undefined,
     async confirm(shown: readonly PlanSummary[]) {
-      plans.push(...shown)
+      for (const plan of shown) onPlan(plan)
       await family.clock.wait(answersAfterMs ?? 0)
       return world.confirm(shown)
     },

@@ -123,6 +123,8 @@ function overwriteSecret(scenario: Scenario): string | null {
   const password = random.chance(0.3)
     ? random.pick(checker.manualPasswords)
     : scenario.inventPassword()
+  // Whoever changes a password by hand puts it where the applications look for it.
+  scenario.editor.moveApplications()
   log.add(`another tool puts ${name} with ${log.aliasOf(password)} into the secret in ${region}`)
   world.overwriteSecret(region, password, name)
   checker.intent.onSecretOverwritten(region)
@@ -155,10 +157,10 @@ function lockOrDeleteUser(scenario: Scenario): void {
 /** Restarts a Region's applications. In the middle of a change, they block it or lock the user. */
 function restartApplications({ world, random, log, checker }: Scenario): void {
   const region = random.pick(world.settings.regions)
-  const published = world.published(region)
+  const credentials = world.readByApplications(region)
   log.add(`applications start in ${region}`)
   if (!world.acceptsPublished(region)) checker.excuse(region)
-  world.applications.start(region, published)
+  world.applications.start(region, credentials)
 }
 
 /** Logs in a client that no hook stops, which blocks every change of its user. */
@@ -166,7 +168,10 @@ function startStrayClient(scenario: Scenario): void {
   const { world, log } = scenario
   const place = randomPlace(scenario)
   log.add(`a client that no hook stops logs in on ${place}`)
-  world.applications.startStray(place, world.published(world.hsms.in(place)[0]?.region ?? US))
+  world.applications.startStray(
+    place,
+    world.readByApplications(world.hsms.in(place)[0]?.region ?? US),
+  )
 }
 
 /** Unshares all keys of a cluster, as if it had been restored from an old backup. */

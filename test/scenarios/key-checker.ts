@@ -2,7 +2,7 @@ import type { KeySyncResult } from '../../src/key-sync/sync-keys.js'
 import type { ListedKey } from '../../src/simulator/hsm/key.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
-import { isAdminName, STATE, US } from '../world/layout.js'
+import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import type { Claims, StartedCommand } from './commands.js'
 import type { FailoverChecker } from './failover-checker.js'
@@ -97,13 +97,13 @@ export class KeyChecker {
     if (visible === undefined || run.command === 'failback') return
     if (sync) this.#requireCopied(run, sync)
     if (summary !== (sync ? 'done' : 'ready')) return
-    const { alternate } = this.world.settings
+    const { alternate, members } = this.world.settings
     // A sync vouches for as much as a check does, among the Regions of `--from` and `--to`.
     const leftOut = this.failovers.leftOutBy(run)
     const compared = [...visible].filter(
       ([{ region }]) =>
         !leftOut.includes(region) &&
-        ((run.from ?? [US]).includes(region) || isDestination(run, region)),
+        ((run.from ?? [members[0].region]).includes(region) || isDestination(run, region)),
     )
     const keys = compared.flatMap(([hsm, hsmKeys]) =>
       this.wasExcusedDuring(run, hsm) ? [] : hsmKeys,
@@ -157,10 +157,11 @@ export class KeyChecker {
       const key = placed.hsm.keys.get(reference)
       const visible = this.#visibleKeys.get(run)?.get(placed) ?? []
       if (key === undefined || this.#allowedDuplicates.has(nameOf(key))) continue
-      if (visible.some((other) => isTwin(key, other)))
+      const listable = keysSeenBy(namesWithPassword(this.world, placed), placed)
+      if ([visible, listable].every((keys) => keys.some((other) => isTwin(key, other))))
         this.fail('of the command', `run ${pid} gives ${placed.hsmId} a second ${nameOf(key)}`)
       // Exception "unseen-twin": a sync doesn't know of a key that was made after it has listed the
-      // keys.
+      // keys, or of one that only an inactive user sees whom the cluster refuses.
       if ([...placed.hsm.keys.values()].some((other) => isTwin(key, other)))
         this.#allowedDuplicates.add(nameOf(key))
       visible.push(key)

@@ -4,7 +4,7 @@ import type { RegionName } from '../../src/core/ids.js'
 import type { Credential } from '../../src/core/model/password.js'
 import { LockstepCommand } from '../../src/core/steps/command.js'
 import type { Step } from '../../src/core/steps/step.js'
-import { includesCredential } from '../../src/family/secrets/credentials.js'
+import { hasAllCredentials, includesCredential } from '../../src/family/secrets/credentials.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { again, stepText, textOf } from '../assertions/screens.js'
 import type { Claims, CommandLine } from './commands.js'
@@ -253,7 +253,8 @@ async function takeStep(
 
   for (const { region, published } of working) {
     const isStopped =
-      world.hooks.slice(hooksBefore).includes(`before-change ${region}`) ||
+      (world.hooks.slice(hooksBefore).includes(`before-change ${region}`) &&
+        !warnsOfAddedUser(scenario, published, planText)) ||
       published.some(({ user, password }) => !world.hsms.accept(user.name, password, region))
     // The plan of `--start` says to keep that Region's applications stopped.
     if (line.start?.includes(region)) continue
@@ -270,6 +271,22 @@ async function takeStep(
       `a step replaces a person's password in ${lost.place}, and its plan hasn't said so`,
     )
   return result
+}
+
+/**
+ * Tells whether a Region has yet to publish an added user, and the plan warns of a failed login.
+ * Exception "unrepaired-edit": a plan makes no login, so it can't say which Region refuses that user.
+ */
+function warnsOfAddedUser(
+  { world, editor }: Scenario,
+  published: readonly Credential[],
+  planText: string,
+): boolean {
+  return (
+    editor.made.includes('add-user') &&
+    !hasAllCredentials(world.settings, published) &&
+    planText.includes('where a login fails')
+  )
 }
 
 /** A password that a person has set, with the HSM or the Region of the secret that has it. */

@@ -5,6 +5,7 @@ import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
 import { MAX_CREATE_LAG_MS } from './cold-start-checker.js'
 import type { CommandLine, StartedCommand } from './commands.js'
+import type { SettingsEdit } from './edits.js'
 import { degradeRegion, disturbAws, disturbWorld, makeKeys } from './faults.js'
 import { findLeak } from './leaks.js'
 import { followNextSteps } from './next-steps.js'
@@ -104,6 +105,8 @@ export interface PlayedScenario {
   readonly lines: readonly string[]
   /** The exceptions to promise 9 that it has needed. */
   readonly usedExceptions: readonly string[]
+  /** The edits of lockstep.yaml that it has made. */
+  readonly edits: readonly SettingsEdit[]
 }
 
 /** The two ways in which a person recovers from a scenario's trouble. */
@@ -127,14 +130,15 @@ async function playWithRecovery(
   recovery: keyof typeof RECOVERIES,
 ): Promise<PlayedScenario> {
   const scenario = new Scenario(seed)
-  const { world, random, checker, log } = scenario
+  const { world, random, checker, editor, log } = scenario
   const hasJobs = world.settings.everyMs !== undefined
-  if (random.chance(hasJobs ? 0.9 : 0.3))
+  if (random.chance(hasJobs ? 0.9 : 0.3) || editor.pending.length > 0)
     await scenario.start({ command: 'rotate', skip: [] }).process.stopped()
   if (hasJobs) await world.time.pass(EVERY_MS)
   if (random.chance(0.7)) world.signingMs = () => random.pick(SIGNING_MS)
   for (let rounds = random.pick(ROUND_COUNTS); rounds > 0 && checker.violation === null; rounds--)
     await playRound(scenario)
+  if (checker.violation === null) await perhapsEditSettings(scenario)
   if (checker.violation === null) await endFaults(scenario)
   if (checker.violation === null) await RECOVERIES[recovery](scenario)
   if (checker.violation === null) await checker.done.runChecks()
@@ -144,13 +148,15 @@ async function playWithRecovery(
     violation: checker.violation,
     lines: log.lines,
     usedExceptions: checker.restarts.usedExceptions,
+    edits: editor.made,
   }
 }
 
-/** Plays one round: a pause, perhaps a change to the world, and some commands with faults. */
+/** Plays one round: a pause, perhaps an edit or a change to the world, and some commands with faults. */
 async function playRound(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
   await world.time.pass(random.pick(PAUSES_MS))
+  await perhapsEditSettings(scenario)
   if (random.chance(0.4)) disturbWorld(scenario)
   await perhapsLoseUser(scenario)
   if (random.chance(0.25)) await makeAndSyncKeys(scenario)
@@ -163,6 +169,12 @@ async function playRound(scenario: Scenario): Promise<void> {
   if (random.chance(0.25)) await failOverAtOnce(scenario)
   if (world.settings.everyMs) await runJobs(scenario)
   else if (random.chance(0.15)) await failOverToCold(scenario)
+}
+
+/** Lets the person edit lockstep.yaml, if the scenario has edits, and sometimes repair at once. */
+async function perhapsEditSettings(scenario: Scenario): Promise<void> {
+  const repair = await scenario.editor.perhapsEdit()
+  if (repair !== null) await runWithFaults(scenario, repair)
 }
 
 /**
@@ -266,6 +278,7 @@ async function playOutage(scenario: Scenario): Promise<void> {
 
   log.add(`${lost} is back`)
   world.setLost(lost, false)
+  await perhapsEditSettings(scenario)
   if (everyMs) await runJobs(scenario)
   if (random.chance(0.2)) {
     await failOverFrom(scenario, random.pick(regions.filter((region) => region !== lost)) ?? lost)

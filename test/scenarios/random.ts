@@ -4,7 +4,7 @@ import { sha256 } from '../../src/core/sha256.js'
 export class Random {
   #state: number
 
-  constructor(seed: number) {
+  constructor(seed: number | string) {
     this.#state = sha256(String(seed)).readUInt32BE()
   }
 

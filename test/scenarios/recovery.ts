@@ -1,5 +1,6 @@
 import { LockstepError } from '../../src/core/errors/errors.js'
 import type { Credential } from '../../src/core/model/password.js'
+import { includesCredentials } from '../../src/family/secrets/credentials.js'
 import { stepText } from '../assertions/screens.js'
 import { isHook } from '../world/calls.js'
 import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, STATE, US, USER } from '../world/layout.js'
@@ -39,9 +40,16 @@ export async function recover(scenario: Scenario): Promise<void> {
   if (refusing) return checker.fail(4, `${refusing.hsmId} is wrong after the last repair`)
 
   if (layout.secondAdmin && !adminsFirst) await finishAdmins(scenario)
-  if (random.chance(0.25))
-    await (world.settings.everyMs ? requireNextRotation(scenario) : requireReady(scenario))
+  await finishRenaming(scenario)
+  await perhapsRequireRoutine(scenario)
   await startColdCluster(scenario)
+}
+
+/** Checks that the next job or check succeeds: sometimes, and always after an edit. */
+async function perhapsRequireRoutine(scenario: Scenario): Promise<void> {
+  const { world, random, editor } = scenario
+  if (random.chance(0.25) || editor.made.length > 0)
+    await (world.settings.everyMs ? requireNextRotation(scenario) : requireReady(scenario))
 }
 
 async function failBack(scenario: Scenario): Promise<void> {
@@ -65,6 +73,21 @@ async function failBack(scenario: Scenario): Promise<void> {
   if (lastErrorCode(scenario) === 'KEYS_MISSING')
     await runWithRemedies(scenario, { ...line, noKeys: true })
   if (checker.failovers.hasOpenOutage) checker.fail(4, "the last failback doesn't end the outage")
+}
+
+/**
+ * Runs the rotation that a renamed secret needs besides the repair (promise 4), unless its password
+ * has been replaced already. A due job comes first, which must lock no application out.
+ */
+async function finishRenaming(scenario: Scenario): Promise<void> {
+  const { world, editor, checker } = scenario
+  if (!editor.isFormerSecretCurrent) return
+  if (world.settings.everyMs) {
+    await world.time.pass(EVERY_MS)
+    await runOnce(scenario, { command: 'job', skip: [] })
+  }
+  const rotation = await runWithRemedies(scenario, { command: 'rotate', skip: [] })
+  if (!rotation?.repaired.length) checker.fail(4, "a renamed secret's rotation doesn't succeed")
 }
 
 function lastErrorCode({ runs }: Scenario): string | undefined {
@@ -220,7 +243,7 @@ function correctAdminSecrets({ world, layout }: Scenario): void {
  */
 async function requireWorksAlone(scenario: Scenario, region: string): Promise<void> {
   const { world, layout, random, checker } = scenario
-  if (!hasPublishedStored(scenario, region)) return
+  if (!hasPublishedStored(scenario, region)) return requireKnownUsersWork(scenario, region)
   const skip = world.settings.regions.filter((other) => other !== region)
   // Exception "hidden-refusal": if a login hides that one HSM has locked or lacks the user, only a
   // repair fixes that.
@@ -251,6 +274,21 @@ async function requireWorksAlone(scenario: Scenario, region: string): Promise<vo
   }
   if (!claims?.working.includes(region) && !claims?.repaired.includes(region))
     checker.fail(1, `a ${command} doesn't make ${region} work alone`)
+}
+
+/**
+ * Checks that a failover between an edit and its repair makes a Region accept the passwords that
+ * it has published, if its state has those (promise 1).
+ */
+async function requireKnownUsersWork(scenario: Scenario, region: string): Promise<void> {
+  const { world, editor, checker } = scenario
+  const known = world.credentialsOf(region, world.state(region)?.lastPublished)
+  if (editor.made.length === 0 || known.length === 0) return
+  if (!includesCredentials(known, world.published(region))) return
+  await runWithRemedies(scenario, scenario.failoverTo(region))
+  const credentials = world.published(region)
+  if (!world.hsms.in(region).every((hsm) => checker.accepts(hsm, credentials)))
+    checker.fail(1, `a failover doesn't set the known passwords in ${region}`)
 }
 
 function hasPublishedStored({ world }: Scenario, region: string): boolean {

@@ -1,7 +1,11 @@
 import { groupBy } from '../../src/core/collections.js'
 import type { RunEvent } from '../../src/core/io/io.js'
 import type { Credential } from '../../src/core/model/password.js'
-import { includesCredentials } from '../../src/family/secrets/credentials.js'
+import {
+  identitiesWithoutPassword,
+  includesCredentials,
+  onePerIdentity,
+} from '../../src/family/secrets/credentials.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
@@ -30,6 +34,8 @@ interface Stop {
    */
   readonly isStored: boolean
   readonly worked: boolean
+  /** The names of the users who were added since the Region last published a generation. */
+  readonly addedUsers: readonly string[]
 }
 
 /**
@@ -121,8 +127,7 @@ export class RestartChecker {
     // Exception "after-change": lockstep has no other way to start applications.
     if (hasHookKeptFailing(calls)) return 'after-change'
     // Exception "no-password": applications would lock their user with a password that is refused.
-    const needsStored = stop.wasStopped || this.#writesOf(stop).length > 0
-    if ((needsStored && !stop.isStored) || (!stop.worked && !stop.wasStopped)) return 'no-password'
+    if (this.#lacksPassword(stop)) return 'no-password'
     // Exception "stopped-before": an undo would only repeat the stage that has just failed.
     if (stop.wasWaiting && stop.setsPublished) return 'stopped-before'
     // Exception "undo-write": an HSM that may have the new password must get the old one back
@@ -184,6 +189,16 @@ export class RestartChecker {
     return isUnlisted || lacksLease || lacksPassword ? 'keys-unknown' : null
   }
 
+  /** Tells whether an undo has no working password to go back to. */
+  #lacksPassword(stop: Stop): boolean {
+    const needsStored = stop.wasStopped || this.#writesOf(stop).length > 0
+    if ((needsStored && !stop.isStored) || (!stop.worked && !stop.wasStopped)) return true
+    // An added user has none, which matters once this run or an earlier one may have changed it.
+    return stop.addedUsers.some(
+      (name) => stop.wasStopped || this.#writesOf(stop).some(({ user }) => user === name),
+    )
+  }
+
   #wasTakenOver({ run, region }: Pick<Stop, 'run' | 'region'>): boolean {
     const writes = this.world.calls.matching({ name: 'PutSecretValue', secret: STATE, region })
     const holder = writes.findLast(({ outcome }) => outcome === 'done')
@@ -225,7 +240,14 @@ export class RestartChecker {
   /** Returns the fields of a `Stop` that describe the Region's published password. */
   #describePassword({ process: { pid } }: StartedCommand, region: string, state: State) {
     const { world } = this
-    const published = world.published(region)
+    const recorded = world.credentialsOf(region, state.lastPublished)
+    const added = recorded.length > 0 ? identitiesWithoutPassword(world.settings, recorded) : []
+    const addedUsers = added.flat().map(({ name }) => name)
+    // While a renamed secret is empty, applications have what the Region last published.
+    const published = onePerIdentity(world.settings, [
+      ...world.published(region),
+      ...recorded,
+    ]).filter(({ user }) => !addedUsers.includes(user.name))
     const generations = state.generations.filter(({ id }) => {
       const credentials = world.credentialsOf(region, id)
       return credentials.length === published.length && includesCredentials(credentials, published)
@@ -242,6 +264,7 @@ export class RestartChecker {
     return {
       isStored: ids.some((id) => id === state.lastPublished),
       worked: this.#hasAccepted(pid, region, published) && (published.length > 0 || !hasRefusal),
+      addedUsers,
       setsPublished: state.changing?.generation === fallback,
     }
   }

@@ -25,11 +25,13 @@ if (scenarios > 1) Error.stackTraceLimit = 0
 const failed: number[] = []
 const exceptions = new Map<string, number>()
 let played = 0
+let edited = 0
 while (played < scenarios && !(values.bail && failed.length > 0)) {
   const seed = firstSeed + played
-  const { violation, lines, usedExceptions } = await playScenario(seed)
+  const { violation, lines, usedExceptions, edits } = await playScenario(seed)
   for (const name of usedExceptions) exceptions.set(name, (exceptions.get(name) ?? 0) + 1)
   played += 1
+  if (edits.length > 0) edited += 1
   const users = await playUsersScenario(seed)
   if (scenarios === 1) console.log([...lines, '', ...users.lines].join('\n'))
   const broken = violation ?? users.violation
@@ -40,6 +42,7 @@ while (played < scenarios && !(values.bail && failed.length > 0)) {
 
 const counts = [...exceptions].map(([name, count]) => `${name} ${count}`).sort()
 console.log(`Regions that a run has left stopped, by exception: ${counts.join(', ') || 'none'}`)
+console.log(`Scenarios that have edited the settings: ${edited}`)
 console.log(`${played - failed.length} of ${played} scenarios have kept the promises.`)
 if (failed.length > 0) {
   console.log(`To read the first that hasn't:\nnpm run scenarios -- --count 1 --seed ${failed[0]}`)

@@ -17,6 +17,7 @@ import {
   runCommand,
   type StartedCommand,
 } from './commands.js'
+import { planEdits, SettingsEditor } from './edits.js'
 import { Log } from './log.js'
 import { Random } from './random.js'
 import { randomLayout } from './random-layout.js'
@@ -43,6 +44,7 @@ export class Scenario {
   readonly world: World
   readonly log: Log
   readonly checker: Checker
+  readonly editor: SettingsEditor
   readonly runs: StartedCommand[] = []
   /** The labels of the keys that applications have made. */
   readonly keyLabels: string[] = []
@@ -50,10 +52,12 @@ export class Scenario {
   constructor(seed: number) {
     const random = new Random(seed)
     this.random = random
-    this.layout = randomLayout(random)
+    const editPlan = planEdits(seed, randomLayout(random))
+    this.layout = editPlan.layout
     this.world = new World(this.layout)
     this.log = new Log(this.world)
     this.checker = new Checker(this.world, this.log, this.hasKeys)
+    this.editor = new SettingsEditor(this.world, this.log, editPlan)
 
     const { calls, cloud } = this.world
     const readLagMs = random.pick([0, 0, 1000, MAX_READ_LAG_MS])
@@ -73,12 +77,17 @@ export class Scenario {
 
   /** Starts a command on a host whose clock is up to 5 s off. */
   start(line: CommandLine): StartedCommand {
-    const { world, checker, log } = this
+    const { world, checker, editor, log } = this
     const wrong = { clusterId: null, source: world.sourceOf(WRONG_ADMIN_PASSWORD) }
     const restored = (line.restored ?? []).map((clusterId) => {
       return { clusterId, source: world.sourceOf(ADMIN_PASSWORD) }
     })
     const plans: PlanSummary[] = []
+    function onPlan(plan: PlanSummary): void {
+      plans.push(plan)
+      editor.onPlan(line, plan)
+    }
+
     const process = world.start(
       async (family) => {
         // A job takes none of the flags with which a person decides, and no run gets a second
@@ -87,7 +96,7 @@ export class Scenario {
           line.command === 'job' || (line.retry && added?.['retry'])
             ? { type: 'flag-not-allowed' }
             : again(added)
-        const result = await runCommand(this, family, line, plans).catch((error: Error) => error)
+        const result = await runCommand(this, family, line, onPlan).catch((error: Error) => error)
         if (process.state === 'killed') return result
         log.add(`run ${process.pid} ends: ${formatResult(result)}`)
         checker.onRunEnd(run, result)

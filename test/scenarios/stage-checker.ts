@@ -1,8 +1,9 @@
 import { drawLines } from '../../src/cli/render/lines.js'
 import { renderPlan } from '../../src/cli/views/plan.js'
 import type { RunEvent } from '../../src/core/io/io.js'
+import type { Credential } from '../../src/core/model/password.js'
 import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
-import { includesCredentials } from '../../src/family/secrets/credentials.js'
+import { hasAllCredentials, includesCredentials } from '../../src/family/secrets/credentials.js'
 import { IN_FLIGHT_WRITES } from '../../src/rotation/apply/waits.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import { isAdminName, STATE } from '../world/layout.js'
@@ -36,6 +37,8 @@ export class StageChecker {
   readonly #wasOverwritten = new Map<string, boolean>()
   /** Whether a Region had published no password when its lease was last taken. */
   readonly #hadPublishedNothing = new Map<string, boolean>()
+  /** Whether an edit had left a user without a published password when the lease was last taken. */
+  readonly #hadUnpublishedEdit = new Map<string, boolean>()
   /** When each Region that is stopped or owes `after-change` was marked as that, by any run. */
   readonly #owingSince = new Map<string, number>()
   /** The stage that each run has begun last, and when. */
@@ -45,13 +48,20 @@ export class StageChecker {
   >()
   /** How often a run has taken another's lease in a Region that was changing. */
   #takeovers = 0
+  readonly #firstSettings: World['settings']
 
   constructor(
     private readonly world: World,
     private readonly facts: RegionFacts,
     private readonly failovers: FailoverChecker,
     private readonly fail: (promise: 8 | 9, reason: string) => void,
-  ) {}
+  ) {
+    this.#firstSettings = world.settings
+  }
+
+  get #wasEdited(): boolean {
+    return this.world.settings !== this.#firstSettings
+  }
 
   /** Checks a call right after its effect. */
   onCall(call: Call, run: StartedCommand): void {
@@ -100,24 +110,30 @@ export class StageChecker {
     const after = this.world.state(region)
     if (after === null || after.revision === before?.revision) return
     this.#states.set(region, after)
-    if (after.lease && after.lease.holder !== before?.lease?.holder) {
-      if (before?.changing && before.lease) this.#takeovers += 1
-      this.#beforeLease.set(region, before)
-      const recorded = this.world.credentialsOf(region, before?.lastPublished)
-      const published = this.world.published(region)
-      this.#wasOverwritten.set(region, !includesCredentials(recorded, published))
-      this.#hadPublishedNothing.set(region, published.length === 0)
-    }
+    if (after.lease && after.lease.holder !== before?.lease?.holder)
+      this.#onLeaseTaken(region, before)
     const isStopping = after.changing?.stopped && !before?.changing?.stopped
     if (isStopping && this.#works(region)) {
       this.#requireAllowed(region, run)
       if (before?.changing?.owesAfterChange) this.#requireReasonToStop(region, run, after)
+      if (this.#wasEdited) this.#requireNoStopForEdit(region, run, after)
     }
     if (!after.changing?.owesAfterChange) this.#owingSince.delete(region)
     else if (!this.#owingSince.has(region)) {
       this.#requireOneStage(region, run)
       this.#owingSince.set(region, this.world.time.now())
     }
+  }
+
+  #onLeaseTaken(region: string, before: State | undefined): void {
+    if (before?.changing && before.lease) this.#takeovers += 1
+    this.#beforeLease.set(region, before)
+    const recorded = this.world.credentialsOf(region, before?.lastPublished)
+    const published = this.world.published(region)
+    this.#wasOverwritten.set(region, !includesCredentials(recorded, published))
+    this.#hadPublishedNothing.set(region, published.length === 0)
+    const isComplete = hasAllCredentials(this.world.settings, published)
+    this.#hadUnpublishedEdit.set(region, this.#wasEdited && !isComplete)
   }
 
   /** Checks that a run doesn't stop a Region that works only because it owes `after-change`. */
@@ -127,6 +143,14 @@ export class StageChecker {
       this.fail(9, `run ${run.process.pid} stops ${region}, which only owes after-change`)
   }
 
+  /** Checks that a run doesn't stop a Region only to publish passwords that its HSMs accept. */
+  #requireNoStopForEdit(region: string, run: StartedCommand, after: State): void {
+    const next = this.world.credentialsOf(region, after.changing?.generation)
+    const isKept = includesCredentials(next, this.world.readByApplications(region))
+    if (!run.restart && isKept && this.#accepts(region, next))
+      this.fail(9, `run ${run.process.pid} stops ${region}, although no password changes`)
+  }
+
   #requireOneStage(region: string, run: StartedCommand): void {
     const {
       command,
@@ -134,6 +158,9 @@ export class StageChecker {
     } = run
     // A returning Region can start only once the keys of all others can be listed.
     if (command === 'failover' || (command === 'failback' && !this.#works(region))) return
+    // Exception "unrepaired-edit": that takes a published password of every user, so a failback
+    // treats a Region without one as down.
+    if (command === 'failback' && this.#hadUnpublishedEdit.get(region)) return
     // A failback must leave the Region with the traffic alone, even if an earlier run owes its hook.
     const isLeftAlone = (name: string) =>
       command === 'failback' &&
@@ -189,7 +216,7 @@ export class StageChecker {
     const hsms = this.world.hsms.in(region)
     if (!before || before.changing?.stopped || this.facts.isExcused(region)) return false
     // Without a password, neither a login nor the keys could be tested there.
-    if (this.#hadPublishedNothing.get(region)) return false
+    if (this.#hadPublishedNothing.get(region) || this.#hadUnpublishedEdit.get(region)) return false
     // Only HSMs are excused, and a cold Region has none.
     if (hsms.length === 0 && this.#wasOverwritten.get(region)) return false
     const desired = this.world.state(region)?.decisions.at(-1)?.generation
@@ -216,7 +243,15 @@ export class StageChecker {
 
   #works(region: string): boolean {
     const isReachable = this.world.hsms.in(region).every((hsm) => hsm.isReachable)
-    return isReachable && !this.facts.isExcused(region) && this.world.acceptsPublished(region)
+    const isAccepted = this.#accepts(region, this.world.readByApplications(region))
+    return isReachable && !this.facts.isExcused(region) && isAccepted
+  }
+
+  #accepts(region: string, credentials: readonly Credential[]): boolean {
+    return (
+      credentials.length > 0 &&
+      credentials.every(({ user, password }) => this.world.hsms.accept(user.name, password, region))
+    )
   }
 
   /** Names the stage that lockstep.yaml gives a Region. */

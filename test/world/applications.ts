@@ -8,6 +8,11 @@ import type { Hsms, PlacedHsm } from './hsms.js'
 export class Applications {
   /** The credentials in use, for each Region whose applications are running. */
   readonly running = new Map<string, readonly Credential[]>()
+  /**
+   * The secrets that they still read although lockstep.yaml names others now, by the user's name.
+   * With `alternate`, that is the name of the first user.
+   */
+  readonly formerSecrets = new Map<string, string>()
   /** The clients that no hook knows of, each logged in on one HSM. */
   readonly #strays: { readonly on: PlacedHsm; readonly key: string }[] = []
 

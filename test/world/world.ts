@@ -167,12 +167,25 @@ export class World {
     return this.settings.secret?.replace('{user}', user) ?? ''
   }
 
-  /** Returns what a Region's applications would get now, from its secrets or else its state. */
+  /** Returns what a Region has in the secrets that lockstep.yaml names, or else in its state. */
   published(region: string): Credential[] {
+    return this.#readCredentials(region, (user) => this.secretOf(user))
+  }
+
+  /**
+   * Returns what a Region's applications would get now. That is what the Region has published,
+   * unless they still read a former secret.
+   */
+  readByApplications(region: string): Credential[] {
+    const { formerSecrets } = this.applications
+    return this.#readCredentials(region, (user) => formerSecrets.get(user) ?? this.secretOf(user))
+  }
+
+  #readCredentials(region: string, secretOf: (user: string) => string): Credential[] {
     if (this.settings.secret === undefined)
       return this.credentialsOf(region, this.state(region)?.lastPublished)
     return this.#firstCredentials.flatMap(({ user }) => {
-      const text = this.cloud.read(region, this.secretOf(user.name))
+      const text = this.cloud.read(region, secretOf(user.name))
       const { username, password } = JSON.parse(text ?? '{}')
       return password ? { user: { ...user, name: username }, password: new Secret(password) } : []
     })
@@ -224,8 +237,9 @@ export class World {
    * its AWS has no faults. The layout's secrets must not be replicated.
    */
   copy(): World {
-    const copy = new World(this.layout, new VirtualTime(this.time.now()))
-    copy.settings = this.settings
+    const secrets = this.settings.secret === undefined ? 'none' : 'empty'
+    const layout = { ...this.layout, settings: this.settings, secrets } as const
+    const copy = new World(layout, new VirtualTime(this.time.now()))
     copy.hsms.copyFrom(this.hsms)
     const { regions, users, secret } = this.settings
     const names = new Set([
@@ -320,7 +334,7 @@ export class World {
    */
   #runHook(name: string, region: string, generation: string | undefined): void {
     if (name === 'before-change') this.applications.stop(region)
-    else if (this.settings.secret) this.applications.start(region, this.published(region))
+    else if (this.settings.secret) this.applications.start(region, this.readByApplications(region))
     else this.applications.start(region, this.credentialsOf(region, generation))
   }
 }
