@@ -20,6 +20,7 @@ export const PROVISIONING: Readonly<Record<string, ProvisioningHandler>> = {
   DeleteBackup: deleteBackup,
   RestoreBackup: restoreBackup,
   CreateCluster: createCluster,
+  DeleteCluster: deleteCluster,
 }
 
 /**
@@ -139,6 +140,18 @@ async function createCluster(simulator: Simulator, call: AwsCall): Promise<objec
   simulator.clusterStates.set(cluster, 'CREATE_IN_PROGRESS')
   const Cluster = toClusterRecord(simulator.report(cluster))
   await simulator.provision(() => simulator.clusterStates.delete(cluster))
+  return { Cluster }
+}
+
+/** Starts to delete a cluster, which must have no HSMs. Its backups stay. */
+async function deleteCluster(simulator: Simulator, call: AwsCall): Promise<object> {
+  const cluster = findCluster(simulator, call)
+  if (simulator.serversOf(cluster).length > 0)
+    throw invalidCloudHsmRequest(`${cluster.clusterId} still has HSMs`)
+  simulator.clusterStates.set(cluster, 'DELETE_IN_PROGRESS')
+  const Cluster = toClusterRecord(simulator.report(cluster))
+  // Assumed: AWS goes on listing it. A client that copes with that also copes with its absence.
+  await simulator.provision(() => simulator.clusterStates.set(cluster, 'DELETED'))
   return { Cluster }
 }
 

@@ -96,6 +96,18 @@ test('an emptied cluster comes back with its last users, at a new address', asyn
   expect(await fleet.listKeys(A, 'TEST-new-1')).toContain('signing')
 })
 
+test('DeleteCluster refuses a cluster that has HSMs', async () => {
+  await using fleet = await startFleet()
+  await expect(fleet.aws(US).deleteCluster({ ClusterId: A })).rejects.toThrow('still has HSMs')
+})
+
+test("a deleted cluster can't be started, but its backup stays", async () => {
+  await using fleet = await startFleet()
+  await fleet.aws(EU).deleteCluster({ ClusterId: B })
+  await expect(fleet.createHsm(EU, B)).rejects.toThrow('is in state DELETED')
+  expect(await fleet.latestBackup(EU)).toBeDefined()
+})
+
 test('a cluster from a copied backup is a clone with the users of that day', async () => {
   await using fleet = await startFleet()
   await fleet.changeOnA('TEST-that-day')
