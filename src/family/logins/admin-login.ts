@@ -151,14 +151,16 @@ async function recordAdminRefusal(
   refusal: AdminRefusal,
 ): Promise<void> {
   const refusalScope = refusalScopeOf(cluster.clusterId, [refusal.target])
-  if (adminState === null) {
-    await updateStatesSharingAdmin(family, cluster, async (state) => {
-      if (wasAdminRefused(state.document, refusalScope, cluster.admin)) return
-      await state.updateWithoutLease((draft) => addAdminRefusal(draft, refusalScope, cluster.admin))
-    })
-  } else if (!wasRefused(adminState.document, refusalScope, refusal)) {
+  if (adminState && !wasRefused(adminState.document, refusalScope, refusal))
     await adminState.updateWithoutLease((draft) => addRefusal(draft, refusalScope, refusal))
-  }
+  // A plain check can't read `admin-state`. It would take one that has nothing but this refusal for
+  // a filled one, so the family's state must say that no admin can log in.
+  if (adminState && (adminState === cluster.state || adminState.document.generations.length > 0))
+    return
+  await updateStatesSharingAdmin(family, cluster, async (state) => {
+    if (wasAdminRefused(state.document, refusalScope, cluster.admin)) return
+    await state.updateWithoutLease((draft) => addAdminRefusal(draft, refusalScope, cluster.admin))
+  })
 }
 
 /** Clears the refusals that a login on the whole cluster has disproved. */

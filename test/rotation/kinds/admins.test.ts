@@ -434,6 +434,15 @@ describe('an empty admin-state', () => {
     expect(world.acceptsPublished(AP)).toBe(true)
   })
 
+  test("doesn't become ready when an admin's refused login is recorded in it", async () => {
+    const world = await withRotatedAdmins()
+    moveAdminState(world)
+    world.hsms.setPassword(ADMIN, new Secret('TEST-unknown-1'))
+    await check(world)
+    expect(await regionsWithFinding(world)).toEqual([])
+    expect((await world.run(checkFamily)).state).toBe('not-ready')
+  })
+
   test("is found in a folder, without that folder's passphrase", async () => {
     const world = await withRotatedAdmins()
     world.settings = { ...world.settings, adminState: { kind: 'file', value: 'no-such-folder' } }
