@@ -29,6 +29,7 @@ describe("a repair names a new cluster, and its step brings that cluster's keys"
     list(world, listed)
     const repair = await world.change('repair')
     expect(repair.outcome).toBe('done')
+    expect(repair.plan?.password).toMatchObject({ name: 'current' })
     expect(newClustersOf(repair)).toEqual([C])
     expect(await followSync(world, repair)).toBe('done')
     expect(world.hsms.labelsIn(C)).toEqual(['newer'])

@@ -128,7 +128,9 @@ export function desiredPasswordName(regions: readonly Region[]): PasswordName {
     ({ state: { document } }) =>
       document.lastPublished === desired && !awaitsDecidedChange(document),
   )
-  return isEverywhere ? 'current' : rulesOfLastDecision(history).passwordName
+  // A Region that was added since doesn't make the password new again.
+  const hasEnded = history.decisions.at(-1)?.endedAt !== undefined
+  return isEverywhere || hasEnded ? 'current' : rulesOfLastDecision(history).passwordName
 }
 
 /**
