@@ -127,7 +127,7 @@ export class KeyChecker {
   #requireKey(run: StartedCommand, placed: PlacedHsm, reference: string, isUsable = false): void {
     const keys =
       isUsable && !this.wasExcusedDuring(run, placed)
-        ? keysSeenBy(this.#publishedNames(placed.region), placed)
+        ? keysSeenBy(this.#activeNames(placed.region), placed)
         : [...placed.hsm.keys.values()]
     if (this.world.hsms.all.includes(placed) && !keys.some((key) => key.reference === reference))
       this.fail(3, `run ${run.process.pid} vouches for ${reference}, which ${placed.hsmId} lacks`)
@@ -201,6 +201,13 @@ export class KeyChecker {
       if (lost)
         this.fail(1, `run ${pid} publishes ${names}, who can't see ${nameOf(lost)} on ${hsm.hsmId}`)
     }
+  }
+
+  /** Returns the published users, or the last published ones while a renamed secret is empty. */
+  #activeNames(region: string): string[] {
+    const names = this.#publishedNames(region)
+    const last = this.world.credentialsOf(region, this.world.state(region)?.lastPublished)
+    return names.length > 0 ? names : last.map(({ user }) => user.name)
   }
 
   #publishedNames(region: string): string[] {

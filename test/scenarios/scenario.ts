@@ -121,8 +121,14 @@ export class Scenario {
    * Exception "no-hook": a secret or a person never names another user than applications have.
    */
   publishedUsers(region: string = US): readonly HsmUserRef[] {
-    const { users, alternate } = this.world.settings
-    return alternate ? [this.world.published(region)[0]?.user ?? users[0]] : users
+    const { world, editor } = this
+    const { users, alternate } = world.settings
+    if (!alternate) return users
+    const credentials = world.published(region)
+    // A renamed secret may still be empty.
+    if (editor.made.includes('rename-secret'))
+      credentials.push(...world.credentialsOf(region, world.state(region)?.lastPublished))
+    return [credentials[0]?.user ?? users[0]]
   }
 
   /** Whether the family's utility can list, copy and share keys. */

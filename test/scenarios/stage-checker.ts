@@ -162,10 +162,11 @@ export class StageChecker {
     // treats a Region without one as down.
     if (command === 'failback' && this.#hadUnpublishedEdit.get(region)) return
     // A failback must leave the Region with the traffic alone, even if an earlier run owes its hook.
+    // If two Regions have each failed over from the other, either may be that one.
     const isLeftAlone = (name: string) =>
       command === 'failback' &&
       !this.#states.get(name)?.changing?.stopped &&
-      !this.failovers.mayBeLostFor(run).includes(name) &&
+      !this.failovers.lostFor(run).includes(name) &&
       this.#beforeLease.get(name)?.changing?.owesAfterChange
     const stoppedByRun = [...this.#owingSince.keys()].filter(
       (name) => this.facts.writerOf(name) === pid && !isLeftAlone(name),
