@@ -7,6 +7,7 @@ import type { Advice } from '../../family/next-step/advice.js'
 import { toStep } from '../../family/next-step/to-step.js'
 import type { Finding } from '../../family/results/findings.js'
 import { isExcepted } from '../../key-sync/compare.js'
+import { wasContacted } from '../../rotation/model/change-context.js'
 import { regionNames } from '../../rotation/plan/stages.js'
 import type { PlannedChange } from '../../rotation/run-change.js'
 import type { FailbackRejoin } from './rejoin.js'
@@ -45,7 +46,7 @@ export function findFollowUps(
  */
 function adminRotation({ family, regions }: PlannedChange): FollowUp | null {
   const started = regions.filter(
-    ({ clusters, listings }) => listings.length > 0 && clusters.some(({ role }) => role === 'cold'),
+    (listed) => wasContacted(listed) && listed.clusters.some(({ role }) => role === 'cold'),
   )
   if (family.adminContext === null || started.length === 0) return null
   return {

@@ -22,6 +22,7 @@ import {
   type DesiredPasswords,
   type RegionWithUsers,
   storedHistory,
+  wasContacted,
 } from '../../rotation/model/change-context.js'
 import type { ChangeKind, RejoinHandler } from '../../rotation/model/change-kind.js'
 import { failoverStepIfLost, familyNextStep } from '../../rotation/model/remedies.js'
@@ -56,8 +57,10 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
     choosePasswords(context, given, confirmed) {
       const desiredPasswords = repair.choosePasswords(context, given, confirmed)
       if (rejoin.copiesKeys) return desiredPasswords
+      // A Region without a password to set isn't contacted. The run chooses the passwords again, and
+      // then keeps every Region that its plan has contacted.
       const byRegion = new Map(desiredPasswords.byRegion)
-      for (const listed of context.regions.filter(hasUnexaminedHsms)) {
+      for (const listed of context.regions.filter(hasUncontactedHsms)) {
         if (isNeededOnlyForKeys(context, listed, desiredPasswords, options))
           byRegion.delete(listed.region.name)
       }
@@ -66,7 +69,7 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
     // A repair's note on a new cluster is left out, since a failback sees to the keys itself.
     notes: ({ regions }) =>
       regions
-        .filter(hasUnexaminedHsms)
+        .filter(hasUncontactedHsms)
         .map(({ region }) => ({ type: 'unchecked-region', region: region.name })),
     needsNoChange: (context, listed, desiredPasswords) =>
       needsNoChange(context, listed, desiredPasswords, options),
@@ -111,9 +114,8 @@ function needsNoChange(
   return hasStages(family.settings) || region.state.document.lastPublished === desired
 }
 
-/** Tells whether a Region has HSMs whose users the plan hasn't listed, or hasn't listed yet. */
-function hasUnexaminedHsms({ clusters, listings }: RegionWithUsers): boolean {
-  return clusters.length > 0 && listings.length === 0
+function hasUncontactedHsms(listed: RegionWithUsers): boolean {
+  return listed.clusters.length > 0 && !wasContacted(listed)
 }
 
 /**

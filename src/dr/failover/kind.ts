@@ -14,6 +14,7 @@ import {
   type Region,
 } from '../../family/regions/region.js'
 import {
+  credentialFor,
   credentialsOf,
   identitiesWithoutPassword,
   includesCredentials,
@@ -119,7 +120,9 @@ function generationFor(
   // a secret, or applications might never get the new password.
   const addsUser =
     fallback !== undefined &&
-    credentialsOf(settings, fallback).length < credentialsOf(settings, interrupted).length
+    identitiesWithoutPassword(settings, credentialsOf(settings, fallback)).some((identity) =>
+      credentialFor(identity, credentialsOf(settings, interrupted)),
+    )
   const finishesChange =
     isAfterChangeOwed(state) &&
     settings.secret !== undefined &&

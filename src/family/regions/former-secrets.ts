@@ -3,14 +3,9 @@
 //
 // Its name comes from the state, which others may have written. So it's only compared and shown.
 
-import type { RegionName } from '../../core/ids.js'
 import { canonicalUser } from '../../core/model/hsm-user.js'
 import { formatList } from '../../core/text/format.js'
-import { UntrustedText } from '../../core/text/printable.js'
-import { credentialsOf } from '../secrets/credentials.js'
 import { type FamilySettings, secretOfUser } from '../settings/settings.js'
-import type { RegionState } from '../state/document.js'
-import { generationById } from '../state/history.js'
 import type { Region } from './region.js'
 
 /**
@@ -34,29 +29,4 @@ export function formerSecretsOf(
 export function describeFormerSecrets(names: readonly string[]): string {
   const them = names.length > 1 ? 'them' : 'it'
   return `lockstep.yaml no longer names ${formatList(names)}, so a new password locks out applications that still read ${them}`
-}
-
-/**
- * Sets a state's `lastPublished`, and its `publishedTo` with it. A password that stays the same
- * keeps its first secret: the repair that fills a renamed secret doesn't move any application.
- */
-export function setLastPublished(
-  draft: RegionState,
-  settings: FamilySettings,
-  region: RegionName,
-  generationId: string | null,
-): void {
-  const before = generationById(draft, draft.lastPublished)
-  const after = generationById(draft, generationId)
-  const publishedTo: Record<string, UntrustedText> = {}
-  for (const { user } of credentialsOf(settings, after)) {
-    const name = secretOfUser(settings, region, user)
-    if (name !== undefined) publishedTo[canonicalUser(user)] = new UntrustedText(name)
-  }
-  for (const [user, first] of Object.entries(draft.publishedTo ?? {})) {
-    const password = before?.passwords[user]
-    if (password && after?.passwords[user]?.equals(password)) publishedTo[user] = first
-  }
-  draft.lastPublished = generationId
-  draft.publishedTo = Object.keys(publishedTo).length > 0 ? publishedTo : undefined
 }

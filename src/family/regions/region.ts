@@ -119,7 +119,7 @@ export function publishedAnywhere(
 
 /**
  * Returns what screens call the password of the last decision. It's `current` once every Region has
- * it. Until then, it's `new` in a rotation, and `previous` in a rollback.
+ * it, and stays so if a Region is added. Before, it's `new` in a rotation, and `previous` in a rollback.
  */
 export function desiredPasswordName(regions: readonly Region[]): PasswordName {
   const history = historyOf(regions)
@@ -128,7 +128,6 @@ export function desiredPasswordName(regions: readonly Region[]): PasswordName {
     ({ state: { document } }) =>
       document.lastPublished === desired && !awaitsDecidedChange(document),
   )
-  // A Region that was added since doesn't make the password new again.
   const hasEnded = history.decisions.at(-1)?.endedAt !== undefined
   return isEverywhere || hasEnded ? 'current' : rulesOfLastDecision(history).passwordName
 }

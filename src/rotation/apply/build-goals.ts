@@ -26,6 +26,7 @@ import {
   withGeneration,
 } from '../../family/state/history.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
+import { presumedCredentials } from '../model/application-passwords.js'
 import {
   type ConfirmedCredential,
   conditionInChange,
@@ -35,7 +36,6 @@ import {
   storedHistory,
 } from '../model/change-context.js'
 import { affectsApplications } from '../model/change-rules.js'
-import { presumedCredentials } from '../model/current-passwords.js'
 import { chooseDowntime } from '../model/downtime.js'
 import { requireOwnSecrets } from '../model/own-secrets.js'
 import { inactiveUsersToSet } from '../plan/inactive-user.js'

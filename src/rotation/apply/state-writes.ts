@@ -6,10 +6,12 @@ import { type LockstepError, settleAll } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
+import { canonicalUser } from '../../core/model/hsm-user.js'
 import { UntrustedText } from '../../core/text/printable.js'
-import { setLastPublished } from '../../family/regions/former-secrets.js'
 import { historyOf } from '../../family/regions/region.js'
 import { isUpToDate } from '../../family/regions/status.js'
+import { credentialsOf } from '../../family/secrets/credentials.js'
+import { secretOfUser } from '../../family/settings/settings.js'
 import {
   countsAsStopped,
   isAfterChangeOwed,
@@ -19,6 +21,7 @@ import {
 } from '../../family/state/document.js'
 import {
   desiredGeneration,
+  generationById,
   generationWith,
   hasCredential,
   hasSameDecision,
@@ -215,14 +218,35 @@ async function updateEach(
   )
 }
 
-function markPublished(draft: RegionState, { family }: Run, goal: RegionGoal): void {
-  setLastPublished(draft, family.settings, goal.region.name, goal.generation.id)
+/**
+ * Sets a state's `lastPublished`, and its `publishedTo` with it. A password that stays the same
+ * keeps its first secret: the repair that fills a renamed secret doesn't move any application.
+ */
+function markPublished(
+  draft: RegionState,
+  { family: { settings } }: Run,
+  goal: RegionGoal,
+  generationId: string | null = goal.generation.id,
+): void {
+  const before = generationById(draft, draft.lastPublished)
+  const after = generationById(draft, generationId)
+  const publishedTo: Record<string, UntrustedText> = {}
+  for (const { user } of credentialsOf(settings, after)) {
+    const name = secretOfUser(settings, goal.region.name, user)
+    if (name !== undefined) publishedTo[canonicalUser(user)] = new UntrustedText(name)
+  }
+  for (const [user, first] of Object.entries(draft.publishedTo ?? {})) {
+    const password = before?.passwords[user]
+    if (password && after?.passwords[user]?.equals(password)) publishedTo[user] = first
+  }
+  draft.lastPublished = generationId
+  draft.publishedTo = Object.keys(publishedTo).length > 0 ? publishedTo : undefined
 }
 
-function storeDecision(draft: RegionState, { family, history }: Run, goal: RegionGoal): void {
-  draft.generations = history.generations
-  draft.decisions = history.decisions
-  setLastPublished(draft, family.settings, goal.region.name, goal.publishedId)
+function storeDecision(draft: RegionState, run: Run, goal: RegionGoal): void {
+  draft.generations = run.history.generations
+  draft.decisions = run.history.decisions
+  markPublished(draft, run, goal, goal.publishedId)
 }
 
 function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {

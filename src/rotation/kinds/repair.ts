@@ -26,6 +26,7 @@ import {
   type LeasedContext,
   nothingToSet,
   storedHistory,
+  wasContacted,
   withCallerDecision,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
@@ -162,10 +163,10 @@ async function verifyCurrentPasswords(
   const { regions } = context
   const history = storedHistory(context)
   const published = allPublishedCredentials(context)
-  // This host may have no route to a Region that the plan hasn't examined, so those come last.
+  // This host may have no route to a Region that the plan hasn't contacted, so those come last.
   const clusters = [
-    ...regions.filter(({ listings }) => listings.length > 0),
-    ...regions.filter(({ listings }) => listings.length === 0),
+    ...regions.filter(wasContacted),
+    ...regions.filter((listed) => !wasContacted(listed)),
   ].flatMap((listedRegion) => listedRegion.clusters)
   const unknownCredentials = credentialsToSet(context, givenPasswords).filter(
     (credential) => !isKnownCredential(history, credential),

@@ -155,3 +155,11 @@ export function losesService(
   const { isDown } = CONDITIONS[conditionInChange(scope, listedRegion, current)]
   return isDown || replacesPublishedPassword(listedRegion.region, current, next)
 }
+
+/**
+ * Tells whether the plan has contacted a Region's HSMs, and listed their users. It does that only
+ * where it has a password to set, and only after it has chosen the passwords.
+ */
+export function wasContacted({ listings }: RegionWithUsers): boolean {
+  return listings.length > 0
+}

@@ -23,11 +23,7 @@ import {
 } from '../../family/logins/login.js'
 import { adviceForDrift } from '../../family/next-step/change-advice.js'
 import { toStep } from '../../family/next-step/to-step.js'
-import {
-  driftedCredentials,
-  publishedCredentials,
-  type Region,
-} from '../../family/regions/region.js'
+import { driftedCredentials, publishedCredentials } from '../../family/regions/region.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import {
   appIdentitiesOf,
@@ -36,19 +32,12 @@ import {
   includesCredential,
   onePerIdentity,
 } from '../../family/secrets/credentials.js'
-import type { FamilySettings } from '../../family/settings/settings.js'
 import { rulesOfLastDecision } from '../../family/state/decisions.js'
 import type { Generation } from '../../family/state/document.js'
-import {
-  desiredGeneration,
-  fallbackGeneration,
-  generationById,
-  hasCredential,
-} from '../../family/state/history.js'
+import { desiredGeneration, generationById, hasCredential } from '../../family/state/history.js'
 import { isLockedEverywhere } from '../../hsm/users/listed-users.js'
 import {
   type ChangeContext,
-  type DesiredPasswords,
   type GivenPasswords,
   type LeasedContext,
   storedHistory,
@@ -74,27 +63,6 @@ export function credentialsInUse(
     ...givenCredentials,
     ...allPublishedCredentials(context),
     ...stored,
-  ])
-}
-
-/**
- * Returns the passwords that a Region's applications presumably have. Where no secret has a user's
- * password, that is the one that this change adopts, or else the one that the Region last published,
- * or else one that a person has given. Only a login can confirm that.
- */
-export function presumedCredentials(
-  settings: FamilySettings,
-  { secrets, state: { document } }: Region,
-  { history, adopted }: DesiredPasswords,
-  givenPasswords: GivenPasswords,
-): Credential[] {
-  return onePerIdentity(settings, [
-    ...secrets.flatMap(({ credential }) => credential ?? []),
-    ...credentialsOf(settings, adopted),
-    ...credentialsOf(settings, generationById(history, document.lastPublished)),
-    ...givenPasswords.current,
-    // A user may have been added while this Region was skipped or lost.
-    ...credentialsOf(settings, fallbackGeneration({ ...document, ...history })),
   ])
 }
 

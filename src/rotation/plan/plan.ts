@@ -21,18 +21,13 @@ import type { GivenCredential, UserPasswordSource } from '../../family/context/g
 import { requireAdminAllowed } from '../../family/logins/admin-login.js'
 import { adminScopeOf } from '../../family/logins/admin-scope.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
-import {
-  publishedCredentials,
-  type Region,
-  type RegionsByName,
-  readableRegions,
-} from '../../family/regions/region.js'
+import { type Region, type RegionsByName, readableRegions } from '../../family/regions/region.js'
 import {
   type ActiveClusterWithState,
   activeClustersWithState,
   requireChangeable,
 } from '../../family/regions/targets.js'
-import { credentialsOf, onePerIdentity } from '../../family/secrets/credentials.js'
+import { credentialsOf } from '../../family/secrets/credentials.js'
 import type { PublishedSecret } from '../../family/secrets/published-secret.js'
 import { asksForPassphrase, type FamilySettings } from '../../family/settings/settings.js'
 import { requireHsmsLeft } from '../../family/settings/skip.js'
@@ -49,6 +44,7 @@ import {
   requireRotatable,
   requireUserListed,
 } from '../../hsm/users/listed-users.js'
+import { expectedCredentialsIn } from '../model/application-passwords.js'
 import type { RegionWithUsers } from '../model/change-context.js'
 import {
   type ChangeContext,
@@ -61,7 +57,7 @@ import {
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import { affectsApplications, rulesOf } from '../model/change-rules.js'
-import { presumedCredentials, usersInUse } from '../model/current-passwords.js'
+import { usersInUse } from '../model/current-passwords.js'
 import { chooseDowntime } from '../model/downtime.js'
 import { familyNextStep } from '../model/remedies.js'
 import { inFlightAfterAcquire } from './in-flight-writes.js'
@@ -280,24 +276,15 @@ async function planRegion(draft: DraftPlan, region: Region): Promise<RegionPlan>
   return {
     ...listedRegion,
     plannedCredentials,
-    expectedCredentials: predictCredentials(draft, region),
+    expectedCredentials: expectedCredentialsIn(
+      draft.family.settings,
+      region,
+      draft.desiredPasswords,
+      draft.placeholders,
+    ),
     callerArn: await callerArn,
     listings: (await listings).flat(),
   }
-}
-
-/**
- * Predicts which passwords a Region's applications have. A plan doesn't log in, so it expects the
- * presumed password to work for a user whose secret is empty, or who has just been added.
- */
-function predictCredentials(
-  { family: { settings }, desiredPasswords, placeholders }: DraftPlan,
-  region: Region,
-): Credential[] {
-  const published = publishedCredentials(settings, region)
-  if (settings.secret === undefined && published.length === 0) return []
-  const presumed = presumedCredentials(settings, region, desiredPasswords, placeholders)
-  return onePerIdentity(settings, [...published, ...presumed])
 }
 
 /**
@@ -425,7 +412,8 @@ function remedyForBlocker(
   const hasOthers = otherRegions.length > 0
   const forSomeHsms = remedyForUnreachableHsms(draft, clusters, error)
   const remedy = forSomeHsms ?? kind.remedyForUnusableRegion(draft, { name, mayBeLost, hasOthers })
-  // An error names only one target. If that is a single HSM, the others may be unreachable too.
+  // If only some of a cluster's HSMs fail, there is a route. But with CMU, an error always names a
+  // single HSM, although the others may be unreachable too.
   const hasRoute = forSomeHsms !== null && capabilitiesOf(sessions.client.utility).target !== 'HSM'
   if (listed === undefined || error.code !== 'HSM_UNREACHABLE' || hasRoute) return remedy
   return joinSteps(kind.remedyForMissingRoute(draft, listed, desiredPasswords), remedy)
