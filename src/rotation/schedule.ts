@@ -16,7 +16,7 @@ import type { Status } from '../family/regions/status.js'
 import { computeStatus } from '../family/regions/status.js'
 import type { Outcome } from '../family/results/command-result.js'
 import { rulesOfLastDecision } from '../family/state/decisions.js'
-import { isAfterChangeOwed, type RegionState, unlessExpired } from '../family/state/document.js'
+import { type RegionState, unlessExpired } from '../family/state/document.js'
 import { hasSameDecision, isUnfinished, mergeHistories } from '../family/state/history.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
@@ -114,10 +114,10 @@ export async function findDueChange(family: FamilyContext): Promise<DueChange | 
   }
   if (attempts >= MAX_ATTEMPTS)
     return withoutChange('blocked', `${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
-  // Only a person knows whether the applications have moved to a renamed secret. But if some are
-  // waiting to be started, the job must finish what it has begun.
+  // Only a person knows whether the applications have moved to a renamed secret. A resume is no
+  // exception, since it would go on to lock out those in the Regions that still work.
   const formerSecrets = formerSecretsOf(family.settings, readableRegions(allRegions))
-  if (formerSecrets.length > 0 && !states.some(isAfterChangeOwed))
+  if (formerSecrets.length > 0)
     return withoutChange('blocked', describeFormerSecrets(formerSecrets))
 
   const kind = isResuming ? repairKind() : rotationKind()

@@ -6,7 +6,7 @@ import { Skip } from '../../src/core/model/skip.js'
 import { UTILITIES } from '../../src/core/model/utility.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { rotateIfDue } from '../../src/rotation/schedule.js'
-import { stepText } from '../assertions/screens.js'
+import { commandsIn, stepText } from '../assertions/screens.js'
 import { AP, EU, FIRST_PASSWORD, INACTIVE, type Layout, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
@@ -213,6 +213,19 @@ describe("while lockstep lacks an added user's password", () => {
     )
     expect(world.applicationsWork(EU)).toBe(true)
   })
+})
+
+test('a failover leaves a user who was removed and added again to a repair', async () => {
+  const world = await withAddedUser()
+  await world.change('repair', giving(world))
+  const { settings } = world
+  world.settings = { ...settings, users: [settings.users[0]] }
+  await world.change('rotate')
+  world.settings = settings
+  world.hsms.lock(ADDED, EU)
+  expect(commandsIn((await failOver(world)).next)).toEqual(['lockstep repair payments'])
+  await world.change('repair')
+  expect(world.acceptsPublished(EU)).toBe(true)
 })
 
 /** Returns a world that has rotated `USER`, and whose settings have just got `ADDED` too. */

@@ -138,14 +138,14 @@ test("removing a user, and spelling out the other's secret, holds no job", async
 })
 
 describe("if a secret is renamed during a job's rotation", () => {
-  test('the next job starts a Region that is stopped', async () => {
+  test("the next job doesn't lock out the other Regions, even if one is stopped", async () => {
     const world = await rotatedWorld({ hooks: true, settings: SETTINGS })
     await world.time.pass(DAY)
     world.calls.at({ name: 'setPassword', region: US }, 'kill-after')
     await world.start((family) => rotateIfDue(family, { confirm: world.confirm })).stopped()
     rename(world)
-    expect((await runDueJob(world)).outcome).toBe('done')
-    expect(world.applicationsWork(US)).toBe(true)
+    expect((await runDueJob(world)).outcome).toBe('blocked')
+    expect(acceptsFormer(world, EU)).toBe(true)
   })
 
   test('the next job leaves it to a person while every Region works', async () => {
@@ -158,6 +158,15 @@ describe("if a secret is renamed during a job's rotation", () => {
     expect(stepText(next)).toContain(FORMER)
     expect(acceptsFormer(world, US)).toBe(true)
   })
+})
+
+test("a failover before the repair doesn't ask for the password, which the state has", async () => {
+  const world = await rotatedWorld({ hooks: true, settings: SETTINGS })
+  rename(world)
+  const { next } = await world.run((family) =>
+    failOverOne(family, { lost: [US], confirm: world.confirm }),
+  )
+  expect(commandsIn(next)).toEqual(['lockstep repair payments'])
 })
 
 test('a forged name is shown without its control characters', async () => {

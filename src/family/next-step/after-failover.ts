@@ -2,11 +2,13 @@
 // change only if a failover can't help.
 
 import { regionsWhere } from '../regions/status.js'
-import { verifiedCredentials } from '../secrets/credentials.js'
+import { credentialsOf, hasAllCredentials, verifiedCredentials } from '../secrets/credentials.js'
+import { desiredGeneration } from '../state/history.js'
 import { type Advice, type FailoverAction, remedyThen } from './advice.js'
 import {
   adviceForDrift,
   adviceForInactiveUser,
+  adviseRepair,
   adviseRotation,
   adviseTypingCurrent,
   canRotate,
@@ -48,9 +50,22 @@ function adviseCompletingFailover(inputs: AdviceInputs, failover: FailoverFacts)
   )
 }
 
+/** Advises the repair that gives lockstep a user's password, which another failover wouldn't do. */
 function adviceForUnknownPassword(inputs: AdviceInputs, failover: FailoverFacts): Advice | null {
-  const [user = inputs.family.settings.users[0]] = usersWithoutPassword(inputs)
-  return failover.lacksPassword ? adviseTypingCurrent(inputs, user, 'password-unknown') : null
+  const { family, regions, history, blockerRemedy } = inputs
+  const { settings } = family
+  const [unknownUser] = usersWithoutPassword(inputs)
+  const stored = credentialsOf(settings, desiredGeneration(history))
+  // Nobody has to type a password that is in the state but not in its secret, or the other way round.
+  if (unknownUser === undefined && stored.length > 0 && !blockerRemedy) {
+    const hasEmptySecret = regions.some(({ secrets }) =>
+      secrets.some(({ credential }) => !credential),
+    )
+    if ((failover.lacksPassword && hasEmptySecret) || !hasAllCredentials(settings, stored))
+      return adviseRepair(inputs)
+  }
+  if (!failover.lacksPassword) return null
+  return adviseTypingCurrent(inputs, unknownUser ?? settings.users[0], 'password-unknown')
 }
 
 /**

@@ -359,6 +359,6 @@ function noCredentialError(
   return new OtherUserError(
     'SECRET_UNUSABLE',
     `${label} names another user`,
-    `If ${name} is a typo, correct "users" in lockstep.yaml. Otherwise "secret" may name another family's secret, so give this family one of its own.`,
+    `If ${name} is a typo, or you have removed the user that your applications get, correct "users" in lockstep.yaml. Otherwise "secret" may name another family's secret, so give this family one of its own.`,
   )
 }
