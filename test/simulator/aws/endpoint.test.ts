@@ -217,7 +217,7 @@ describe('credentials', () => {
   test('a request with an unknown operation or invalid JSON is rejected', async () => {
     const authorization = signature('cloudhsm')
     expect(
-      await post({ authorization, 'x-amz-target': 'BaldrApiService.DeleteCluster' }, '{}'),
+      await post({ authorization, 'x-amz-target': 'BaldrApiService.InitializeCluster' }, '{}'),
     ).toEqual({
       status: 400,
       code: 'UnknownOperationException',
