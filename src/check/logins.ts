@@ -10,6 +10,7 @@ import type { KeyListing } from '../family/keys/compare-keys.js'
 import { describeAdminRefusal } from '../family/logins/admin-error.js'
 import { isAdminRefused, logInAdmin } from '../family/logins/admin-login.js'
 import { adminScopeOf } from '../family/logins/admin-scope.js'
+import { readAdminDocuments } from '../family/logins/admin-state.js'
 import { describeFailedLogins, quoteFailures } from '../family/logins/login.js'
 import { type GuardedCluster, LoginGuard, type LoginResult } from '../family/logins/login-guard.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../family/regions/targets.js'
@@ -21,7 +22,12 @@ import {
   verifiedCredentials,
 } from '../family/secrets/credentials.js'
 import { findSkippedCluster } from '../family/settings/skip.js'
-import { desiredGeneration, hasCredential, hasPasswordFor } from '../family/state/history.js'
+import {
+  desiredGeneration,
+  hasCredential,
+  hasPasswordFor,
+  mergeHistories,
+} from '../family/state/history.js'
 import type { StoredState } from '../family/state/stored-state.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import {
@@ -320,7 +326,15 @@ async function checkRotatedAdmin(
 ): Promise<void> {
   if (family.adminContext === null) return
   const { document } = await family.adminContext.states.read(cluster.region)
-  const desired = desiredGeneration(document)
+  // A Region that wasn't listed for a while doesn't know of the rotations that it has missed.
+  const peerRegions = family.seenClusters().map(({ region }) => region)
+  const { documents } = await readAdminDocuments(
+    family,
+    [...new Set(peerRegions)].filter(
+      (region) => region !== cluster.region && !skip.regions.includes(region),
+    ),
+  )
+  const desired = desiredGeneration(mergeHistories([document, ...documents]))
   const where = formatCluster(cluster)
   const remedy = { needs: 'admin-rotation' } as const
   if (document.changing)

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
 import { changeView } from '../../src/cli/views/change-result.js'
 import { renderResults } from '../../src/cli/views/command-result.js'
 import { renderPlans } from '../../src/cli/views/plan.js'
@@ -8,11 +9,12 @@ import { LockstepCommand } from '../../src/core/steps/command.js'
 import type { ClusterSettings } from '../../src/family/settings/settings.js'
 import { syncKeys } from '../../src/key-sync/sync-keys.js'
 import type { ChangeResult } from '../../src/rotation/model/change.js'
+import { rotateAdmins } from '../../src/rotation/rotate-admins.js'
 import { commandsIn, expectScreen, stepText } from '../assertions/screens.js'
 import { failOverFromSource } from '../dr/outage-steps.js'
 import { skipping } from '../harness/skip.js'
 import { A, AP, B, C, EU, type Layout, US, USER } from '../world/layout.js'
-import { asFamilies } from '../world/recovery.js'
+import { asFamilies, failBackOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
 
 describe("a repair names a new cluster, and its step brings that cluster's keys", () => {
@@ -20,7 +22,7 @@ describe("a repair names a new cluster, and its step brings that cluster's keys"
     { when: 'it is in a new Region', region: AP, listed: [A, B, C], keyOn: A },
     { when: 'it replaces the source', region: US, listed: [C, B], keyOn: B },
     { when: 'it is the source in a new Region', region: AP, listed: [C, A, B], keyOn: A },
-    { when: 'it is the source beside the former one', region: US, listed: [C, B, A], keyOn: A },
+    { when: 'it is the source beside the former one', region: US, listed: [C, B, A], keyOn: B },
     { when: "it is in a standby's Region", region: EU, listed: [A, B, C], keyOn: A },
     { when: 'the family has only one Region', region: US, listed: [A, C], keyOn: A },
   ])('if $when', async ({ region, listed, keyOn }) => {
@@ -42,6 +44,7 @@ describe("a repair names a new cluster, and its step brings that cluster's keys"
     world.hsms.makeKey(B, 'newer')
     list(world, [A, B, C])
     const repair = await world.change('repair', { skip: skipping(US) })
+    expect(repair.plan?.risk).toBeNull()
     expect(await followSync(world, repair)).toBe('done')
     expect(world.hsms.labelsIn(C)).toEqual(['newer'])
   })
@@ -82,6 +85,61 @@ test("a new source's applications start, and its deleted key doesn't reach anoth
   ])
   await followSync(world, repair)
   expect(world.hsms.labelsIn(B)).toEqual(['newer'])
+})
+
+test("a new cluster's deleted key doesn't reach the cluster beside it", async () => {
+  const world = await rotatedWithoutC(US)
+  world.hsms.makeKey(C, 'deleted')
+  list(world, [A, B, C])
+  await followSync(world, await world.change('repair'))
+  expect(world.hsms.labelsIn(A)).toEqual([])
+})
+
+test("the sync isn't done while only the cluster beside the new one has a key", async () => {
+  const world = await rotatedWithoutC(US)
+  world.hsms.makeKey(A, 'newer')
+  list(world, [A, B, C])
+  expect(await followSync(world, await world.change('repair'))).toBe('partial')
+})
+
+test('a rotation that comes instead of the repair has the same step', async () => {
+  const world = await rotatedWithoutC(US)
+  world.hsms.makeKey(B, 'newer')
+  list(world, [C, B])
+  await followSync(world, await world.change('rotate'))
+  expect(world.hsms.labelsIn(C)).toEqual(['newer'])
+})
+
+describe('a Region that was given up, and is listed again', () => {
+  async function giveUpSource(layout?: Layout) {
+    const world = await rotatedWithoutC(AP, layout)
+    if (layout?.secondAdmin)
+      await world.run((family) => rotateAdmins(family, { confirm: world.confirm }))
+    await failOverFromSource(world)
+    list(world, [B])
+    const { next } = await world.run((family) => failBackOne(family, { confirm: world.confirm }))
+    world.setLost(US, false)
+    return { world, next }
+  }
+
+  test('gets the keys that it has missed', async () => {
+    const { world } = await giveUpSource()
+    world.hsms.makeKey(B, 'newer')
+    list(world, [A, B])
+    await followSync(world, await world.change('repair'))
+    expect(world.hsms.labelsIn(A)).toEqual(['newer'])
+  })
+
+  test("isn't ready with the admin's password that the failback's step has replaced", async () => {
+    const { world, next } = await giveUpSource({ secondAdmin: true })
+    expect(commandsIn(next)).toEqual(['lockstep rotate admin payments'])
+    await world.run((family) => rotateAdmins(family, { confirm: world.confirm }))
+    list(world, [A, B])
+    const { findings } = await world.run((family) => checkFamily(family, { adminLogin: true }))
+    expect(findings).toContainEqual(
+      expect.objectContaining({ code: 'BEHIND', severity: 'error', region: US }),
+    )
+  })
 })
 
 describe('a repair says to copy the keys by hand', () => {

@@ -63,7 +63,7 @@ function describeNote(note: PlanNote): string | string[] {
           `${cluster} is a running clone that this family doesn't list. It will refuse the new password, so list it first if your applications use it.`,
       )
     case 'new-cluster':
-      return `${formatCluster(note)} is new to this family. Send it no traffic before it has its keys, which a repair doesn't copy.`
+      return `${formatCluster(note)} is new to this family. Send it no traffic before it has its keys, which this command doesn't copy.`
     case 'unchecked-region':
       return `lockstep won't check the HSMs in ${note.region}, and keys made there stay behind`
     case 'missing-user':

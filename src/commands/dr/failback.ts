@@ -21,7 +21,7 @@ export default class DrFailback extends ChangeCommand {
   static override flags = {
     ...drFlags,
     except: exceptFlag,
-    'no-keys': Flags.boolean({ summary: "Don't copy keys, or check the remaining Regions" }),
+    'no-keys': Flags.boolean({ summary: "Don't copy keys; needs no route to a healthy standby" }),
     'current-password': currentPasswordFlag,
     all: { ...allFlag, exclusive: ['current-password'] },
   }

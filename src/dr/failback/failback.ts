@@ -269,7 +269,10 @@ function findingsAfterFailback(
     )
   for (const note of plan?.notes ?? []) {
     if (note.type === 'unchecked-region')
-      findings.note('NOT_CHECKED', `lockstep didn't check the HSMs in ${note.region}`)
+      findings.note(
+        'NOT_CHECKED',
+        `lockstep didn't check the HSMs in ${note.region}. Without a route, checks and rotations fail until they're gone.`,
+      )
   }
   noteColdClusterCost(family.settings, clusters, findings)
   noteUncheckedAppPassword(family.settings, findings)

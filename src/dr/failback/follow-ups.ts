@@ -29,7 +29,7 @@ export function findFollowUps(
   rejoin: FailbackRejoin,
   except: readonly string[] = [],
 ): Finding[] {
-  return [adminRotation(plan), lastKeySync(plan, rejoin, except)]
+  return [adminRotation(plan, rejoin), lastKeySync(plan, rejoin, except)]
     .filter((followUp) => followUp !== null)
     .map(({ advice, code, note }) => ({
       code,
@@ -43,17 +43,25 @@ export function findFollowUps(
 /**
  * Returns `rotate admin` if a cold cluster was started, since that has the admins' passwords of its
  * backup. The failback must have reached its HSMs, because this host may have no route to them.
+ * A Region that was given up is a reason too: it keeps the admins' passwords, and the new source may
+ * be a started cluster.
  */
-function adminRotation({ family, regions }: PlannedChange): FollowUp | null {
+function adminRotation(
+  { family, regions }: PlannedChange,
+  { givenUp }: FailbackRejoin,
+): FollowUp | null {
+  if (family.adminContext === null) return null
   const started = regions.filter(
     (listed) => wasContacted(listed) && listed.clusters.some(({ role }) => role === 'cold'),
   )
-  if (family.adminContext === null || started.length === 0) return null
-  return {
-    advice: { action: { type: 'rotate admin' }, reason: 'admins-from-backup' },
-    code: 'BEHIND',
-    note: `Run "rotate admin" before deleting HSMs in ${formatList(regionNames(started))}`,
+  const action = { type: 'rotate admin' } as const
+  if (started.length > 0) {
+    const note = `Run "rotate admin" before deleting HSMs in ${formatList(regionNames(started))}`
+    return { advice: { action, reason: 'admins-from-backup' }, code: 'BEHIND', note }
   }
+  if (givenUp.length === 0) return null
+  const note = `Run "rotate admin", since ${formatList(givenUp)} may have the admins' passwords`
+  return { advice: { action, reason: 'admins-differ' }, code: 'BEHIND', note }
 }
 
 /**

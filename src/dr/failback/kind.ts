@@ -66,7 +66,6 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
       }
       return { ...desiredPasswords, byRegion }
     },
-    // A repair's note on a new cluster is left out, since a failback sees to the keys itself.
     notes: ({ regions }) =>
       regions
         .filter(hasUncontactedHsms)

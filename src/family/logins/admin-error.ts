@@ -34,7 +34,9 @@ export async function refusedAdminError(
     const earlierRefusals = adminPasswords.refusalsOn(cluster.clusterId, cluster.admin)
     const typedRefusal = earlierRefusals.findLast(({ isTyped }) => isTyped)
     if (typedRefusal) return typedAgainError(scope, typedRefusal)
-    return adminState ? noAdminError(scope, cluster, []) : storedPasswordError(scope, cluster)
+    return adminState
+      ? noAdminError(scope, cluster, adminState, [])
+      : storedPasswordError(scope, cluster)
   }
 
   // If another target has accepted the password, asking again would only cost another failed login.
@@ -50,7 +52,7 @@ export async function refusedAdminError(
       retypeStep,
     )
   }
-  if (adminState) return noAdminError(scope, cluster, refusals)
+  if (adminState) return noAdminError(scope, cluster, adminState, refusals)
   if (!acceptingTarget) return storedPasswordError(scope, cluster, message)
   const noTypo = `${formatTarget(acceptingTarget)} has accepted the same password, so it's no typo.`
   const step = await outdatedAdminStep(scope, session, cluster.targets, refusal)
@@ -112,15 +114,20 @@ function typedAgainError(scope: AdminScope, refusal: AdminRefusal): LockstepErro
 function noAdminError(
   { io }: AdminScope,
   cluster: AdminLoginCluster,
+  adminState: StoredState,
   refusals: readonly AdminRefusal[],
 ): LockstepError {
+  const ifMoved =
+    adminState.document.generations.length === 0
+      ? 'If you have moved admin-state, copy the former state there. '
+      : ''
   return new LockstepError(
     'ADMIN_REFUSED',
     new Message(
       `no admin can log in on ${formatCluster(cluster)} with a password that lockstep has`,
       ...quoteFailures(refusals),
     ),
-    `If the cluster was started from a backup, it has the admin's password of that time, which "password get --admin --at DATE" gives you. About five failed logins lock an admin.`,
+    `${ifMoved}If the cluster was started from a backup, it has the admin's password of that time, which "password get --admin --at DATE" gives you. About five failed logins lock an admin.`,
   ).appendRemedy(
     rerunStep(io, 'Type a password', { 'admin-password': `${cluster.clusterId}=prompt` }),
   )

@@ -4,6 +4,7 @@
 //
 // A function whose name begins with `adviceFor` returns null if it has nothing to advise.
 
+import type { RegionName } from '../../core/ids.js'
 import type { RequiredChange } from '../../core/steps/step.js'
 import { regionsWhere } from '../regions/status.js'
 import {
@@ -121,8 +122,24 @@ function adviceForUnreachableRegion(inputs: AdviceInputs): Advice | null {
   return {
     action: { type: 'dr failover', lost },
     reason: { type: 'if-lost', names: lost },
+    ...(lost.every((name) => isLeftoverStandby(inputs, name)) && {
+      preconditions: [{ type: 'if-no-peering', names: lost }],
+    }),
     alternative: ifNotLost,
   }
+}
+
+/**
+ * Tells whether a Region is a cold standby that has HSMs, although no outage is open. If those
+ * are unreachable, they are probably left over from a failback without a route.
+ */
+function isLeftoverStandby({ status }: AdviceInputs, name: RegionName): boolean {
+  const clusters = status.regions.find(({ region }) => region === name)?.clusters ?? []
+  return (
+    !status.outage &&
+    clusters.length > 0 &&
+    clusters.every(({ role, hsms }) => role === 'cold' && hsms.length > 0)
+  )
 }
 
 /** Advises waiting for a run that holds a lease, and what to do after that. */
@@ -145,19 +162,20 @@ function adviceForBlocker(inputs: AdviceInputs): Advice | null {
 }
 
 /**
- * Advises giving new clusters their keys, from the first Region that has another running cluster.
- * The command names both ends, because a bare `keys sync` copies from the source. That may be the
- * new cluster, whose backup may have keys that were deleted since.
+ * Advises giving new clusters their keys. The command names both ends, because a bare `keys sync`
+ * copies from the source. That may be the new cluster, whose backup may have keys that were deleted
+ * since. A sync copies from all clusters of a Region, so a new cluster's own Region is the last choice.
  */
 function adviceForNewClusters(inputs: AdviceInputs): Advice | null {
   const { newClusters = [], canSyncKeys, regions, skip } = inputs
   if (newClusters.length === 0) return null
   const names = newClusters.map(({ clusterId }) => clusterId)
-  const earlier = regions
+  const to = [...new Set(newClusters.map(({ region }) => region))]
+  const candidates = regions
     .flatMap(({ clusters }) => clusters)
-    .find(({ clusterId, hsms }) => hsms.length > 0 && !names.includes(clusterId))
+    .filter(({ clusterId, hsms }) => hsms.length > 0 && !names.includes(clusterId))
+  const earlier = candidates.find(({ region }) => !to.includes(region)) ?? candidates[0]
   if (earlier && canSyncKeys) {
-    const to = [...new Set(newClusters.map(({ region }) => region))]
     return {
       action: { type: 'keys sync', from: [earlier.region], to, skip: skip.flagValues },
       reason: { type: 'new-clusters', names },

@@ -38,7 +38,7 @@ export interface RunFacts {
   readonly changeOutcome?: 'ended' | 'paused'
   /** The paused change, if it must be run again because `rotate resume` wouldn't finish it. */
   readonly rerunAfterPause?: RepeatedChange | null
-  /** The clusters that a repair has just added to the family, and that may lack keys. */
+  /** The clusters that a change has just added to the family, and that may lack keys. */
   readonly newClusters?: readonly Pick<Cluster, 'region' | 'clusterId'>[]
   /** Whether the change's utility can copy keys to `newClusters`. */
   readonly canSyncKeys?: boolean

@@ -105,7 +105,7 @@ export type Precondition =
   | 'secret-checked'
   | 'other-run-ended'
   | 'other-run-ended-or-killed'
-  | Named<'regions-usable' | 'serving-regions-answer' | 'applications-moved'>
+  | Named<'regions-usable' | 'serving-regions-answer' | 'applications-moved' | 'if-no-peering'>
   | Named<'keys-by-hand'>
   | Verbatim
 
@@ -171,6 +171,8 @@ function formatPrecondition(precondition: Exclude<Precondition, 'traffic-back'>)
       return `First make sure that no application still reads ${names}.`
     case 'keys-by-hand':
       return formatReason(precondition)
+    case 'if-no-peering':
+      return `If you have no peering with ${names}, delete its HSMs once they have no traffic. Keys made there are then only in a backup.`
     case 'regions-usable':
       return `Wait until you can use ${names} again.`
     case 'serving-regions-answer':

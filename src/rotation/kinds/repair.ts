@@ -38,7 +38,6 @@ import {
   tryCurrentPassword,
   wasTyped,
 } from '../model/current-passwords.js'
-import type { PlanNote } from '../model/plan-note.js'
 import { stepForRefusedPassword, stepForUnknownPassword } from '../model/remedies.js'
 import { BASE_KIND } from './base.js'
 
@@ -55,11 +54,10 @@ export interface RepairOptions {
 export function resumeKind(): ChangeKind {
   return {
     ...repairKind(),
-    notes(context) {
-      const notes = notesOnNewClusters(context)
-      const isResuming = context.regions.some(({ region }) => isUnfinished(region.state.document))
-      return isResuming ? notes : [{ type: 'nothing-to-resume' }, ...notes]
-    },
+    notes: ({ regions }) =>
+      regions.some(({ region }) => isUnfinished(region.state.document))
+        ? []
+        : [{ type: 'nothing-to-resume' }],
   }
 }
 
@@ -75,7 +73,6 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
     requireReady,
     verifyCurrentPasswords,
     choosePasswords,
-    notes: notesOnNewClusters,
   }
 }
 
@@ -123,23 +120,6 @@ function requireReady(context: ChangeContext, givenPasswords: GivenPasswords): v
     )
   }
   requireNoDrift(context, givenPasswords, 'repair', credentials)
-}
-
-/**
- * Returns a note for each running cluster that is new to the family: no change has verified it,
- * although one has reached all the clusters of its day. The repair doesn't wait for such a cluster's
- * keys, since that would keep its Region stopped, which may have traffic on another cluster.
- */
-function notesOnNewClusters(context: ChangeContext): PlanNote[] {
-  if (!storedHistory(context).decisions.some(({ endedAt }) => endedAt)) return []
-  const isFailedOver = context.request.skip.lost.length > 0
-  const running = context.regions.flatMap(({ clusters }) => clusters)
-  return running.flatMap(({ region, clusterId, role, state }): PlanNote[] => {
-    if (state.damage || state.document.clusters[clusterId]?.verifiedAt) return []
-    // A cold cluster that a failover has started has the traffic, even if it needed no change.
-    if (isFailedOver && role === 'cold') return []
-    return [{ type: 'new-cluster', region, clusterId }]
-  })
 }
 
 function requireAfterChange({ family: { settings } }: ChangeContext): void {

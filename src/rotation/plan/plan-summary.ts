@@ -36,6 +36,7 @@ import { affectsApplications, rulesOf } from '../model/change-rules.js'
 import type { PlanNote, PlannedWait } from '../model/plan-note.js'
 import { earliestSafeWriteAt } from './in-flight-writes.js'
 import { inactiveUsersToSet } from './inactive-user.js'
+import { newClustersOf } from './new-clusters.js'
 import {
   expectedStages,
   outdatedSecrets,
@@ -119,7 +120,11 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   const [first = []] = stages
   const stopped =
     workingRegionsToStop(plan, first).length > 0 ? regionNames(first.filter(isStopped)) : []
-  const stops = workingRegionsToStop(plan, stages.flat())
+  // A Region that was just added has never published a password, so it has no traffic to lose.
+  const added = newClustersOf(plan)
+    .filter(({ state }) => state.document.lastPublished === null)
+    .map(({ region }) => region)
+  const stops = workingRegionsToStop(plan, stages.flat()).filter((name) => !added.includes(name))
   const down = [...skipped, ...stopped]
   const { rejoin } = plan.kind
   const lost = rejoin ? [...rejoin.returning, ...rejoin.givenUp] : plan.request.skip.lost
@@ -211,6 +216,9 @@ async function collectNotes(
 ): Promise<PlanNote[]> {
   return [
     ...plan.kind.notes(plan, plan.placeholders, plan.sources),
+    ...newClustersOf(plan).map(
+      ({ region, clusterId }): PlanNote => ({ type: 'new-cluster', region, clusterId }),
+    ),
     ...changedRegions.flatMap((regionPlan) => notesOnRegion(plan, regionPlan)),
     ...notesOnFormerSecrets(plan, changedRegions),
     ...(await notesOnUnlistedClones(plan)),

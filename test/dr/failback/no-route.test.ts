@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../../src/check/check-family.js'
 import { renderResults } from '../../../src/cli/views/command-result.js'
 import { failbackView } from '../../../src/cli/views/failover.js'
 import type { FailbackRequest } from '../../../src/dr/failback/failback.js'
@@ -92,6 +93,14 @@ describe('a failback with --no-keys', () => {
     for (const hsm of world.hsms.in(B).slice(1)) hsm.isReachable = false
     expect(stepText((await errorOf(failBack(world))).remedy)).not.toContain('--no-keys')
   })
+})
+
+test("after a failback without a route, a check says to delete the standby's HSMs", async () => {
+  const world = await startedStandby({})
+  moveToSourceHost(world)
+  await failBack(world, { keys: false })
+  expect(stepText((await world.run(checkFamily)).next)).toContain('delete its HSMs')
+  expect(stepText((await errorOf(world.change('rotate'))).remedy)).toContain('delete its HSMs')
 })
 
 async function startedStandby(layout: Layout): Promise<World> {

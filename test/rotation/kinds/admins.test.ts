@@ -9,7 +9,7 @@ import { rotateAdmins } from '../../../src/rotation/rotate-admins.js'
 import { openClones } from '../../../src/users/clones.js'
 import { syncUser } from '../../../src/users/sync-user.js'
 import { errorOf } from '../../assertions/errors.js'
-import { commandsIn } from '../../assertions/screens.js'
+import { commandsIn, stepText } from '../../assertions/screens.js'
 import { failBackToSource, failOverFromSource } from '../../dr/outage-steps.js'
 import { skipping } from '../../harness/skip.js'
 import { type ChangeOptions, change } from '../../world/changes.js'
@@ -438,8 +438,7 @@ describe('an empty admin-state', () => {
     const world = await withRotatedAdmins()
     moveAdminState(world)
     world.hsms.setPassword(ADMIN, new Secret('TEST-unknown-1'))
-    await check(world)
-    expect(await regionsWithFinding(world)).toEqual([])
+    expect(stepText((await check(world)).next)).toContain('copy the former state')
     expect((await world.run(checkFamily)).state).toBe('not-ready')
   })
 
