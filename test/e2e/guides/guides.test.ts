@@ -18,6 +18,7 @@ const signer = { secret: 'hsm/payments/app_crypto', keys: ['signing'] }
 const inUs: TeamApplication = { ...signer, region: US, clusterId: SOURCE }
 const inEu: TeamApplication = { ...signer, region: EU, clusterId: STANDBY }
 const batch: TeamApplication = { ...inEu, secret: 'hsm/payments/app_batch', keys: ['reports'] }
+let coldClusterId = COLD
 
 /** The tasks in an order in which each finds the file that its example edits. */
 const TASKS = [
@@ -38,6 +39,7 @@ const TASKS = [
   updateColdCluster,
   alternateAndReplaceLeakedPasswords,
   endAlternating,
+  replaceColdCluster,
   outliveLostRegion,
   stopUsingLockstep,
 ]
@@ -95,6 +97,7 @@ async function addSecondFamily(team: Team): Promise<void> {
   const { password } = await team.readLogin(batch)
   await team.follow(heading, { passwords: [[/app_batch/, password]] })
   batch.secret = 'hsm/batch'
+  await team.run('rotate:start batch --yes')
   await expectReady(team)
   await team.revert(heading)
 }
@@ -119,6 +122,8 @@ async function addAndRetireRegion(team: Team): Promise<void> {
 async function addColdRegion(team: Team): Promise<void> {
   await team.fleet.fault('backed-up', '--cluster', SOURCE, '--copy-to', 'eu-north-1')
   expect(await team.recordStops(() => team.follow('Add a cold Region'))).toEqual(['eu-north-1'])
+  const { password } = await team.readLogin({ ...inUs, region: 'eu-north-1' })
+  expect(await findAcceptingHsms(team, 'CU:app_crypto', password)).toHaveLength(4)
   await expectReady(team)
   await team.revert('Add a cold Region')
 }
@@ -134,14 +139,14 @@ async function swapMainRegion(team: Team): Promise<void> {
 async function replaceRunningCluster(team: Team): Promise<void> {
   const clusterId = await team.createClone(STANDBY, US, 'cluster-eeeeeeeeeee')
   await team.createKey(inUs)
-  await team.follow('Replace a running cluster', { blocks: [0, 1] })
+  await team.follow('Replace a running cluster', { blocks: [0, 1, 2] })
   const straggler = { ...inUs }
   inUs.clusterId = clusterId
   await expectReady(team)
 
   await team.createKey(straggler)
   await team.createKey(inUs)
-  await team.follow('Replace a running cluster', { blocks: [2, 3] })
+  await team.follow('Replace a running cluster', { blocks: [3, 4] })
   await team.deleteCluster(US, SOURCE)
   team.substitutions.set(SOURCE, clusterId)
 }
@@ -190,7 +195,7 @@ async function replaceLeakedAdminPassword(team: Team): Promise<void> {
 async function updateColdCluster(team: Team): Promise<void> {
   await team.follow('Cold clusters', { blocks: [0, 1, 2] })
   await stopColdCluster(team)
-  await team.fleet.fault('added', '--cluster', COLD)
+  await team.fleet.fault('added', '--cluster', coldClusterId)
   expect(await findAcceptingHsms(team, 'CO:admin', FIRST_PASSWORDS.admin)).toEqual([])
   expect(await findAcceptingHsms(team, 'CU:app_crypto', FIRST_PASSWORDS.app)).toEqual([])
   await stopColdCluster(team)
@@ -220,6 +225,26 @@ async function endAlternating(team: Team): Promise<void> {
   await team.run('rotate:start --yes')
 }
 
+async function replaceColdCluster(team: Team): Promise<void> {
+  const clusterId = await team.createClone(STANDBY, AP, 'cluster-hhhhhhhhhhh', { isCold: true })
+  await team.follow('Replace a cold cluster')
+  await team.deleteCluster(AP, COLD)
+  team.substitutions.set(COLD, clusterId)
+  coldClusterId = clusterId
+  await expectReady(team)
+
+  // A drill shows that it works, although it has missed both kinds of rotation.
+  await team.run('rotate:admin --yes')
+  await team.run('rotate:start --yes')
+  await team.run(`dr:failover --yes --lost ${US} --start ${AP}`)
+  const started = { ...inUs, region: AP, clusterId }
+  team.applications.add(started)
+  await team.expectApplicationsToWork()
+  team.applications.delete(started)
+  await team.run('dr:failback --yes')
+  await stopColdCluster(team)
+}
+
 async function outliveLostRegion(team: Team): Promise<void> {
   await team.fleet.fault('region-lost', '--region', US, '--fast')
   team.applications.delete(inUs)
@@ -240,11 +265,11 @@ async function stopUsingLockstep(team: Team): Promise<void> {
   // The cold cluster misses this rotation.
   await team.run('rotate:admin --yes')
   await team.follow('Stop using lockstep')
-  await team.fleet.fault('added', '--cluster', COLD)
+  await team.fleet.fault('added', '--cluster', coldClusterId)
   for (const [file, user, clusterId] of [
     ['admin-password', 'CO:admin', STANDBY],
     ['admin2-password', 'CO:admin2', STANDBY],
-    ['cold-admin-password', 'CO:admin', COLD],
+    ['cold-admin-password', 'CO:admin', coldClusterId],
   ] as const) {
     const accepting = await findAcceptingHsms(team, user, (await team.read(file)).trim())
     expect(accepting).toEqual(expect.arrayContaining(await team.listHsms(clusterId)))
@@ -272,7 +297,7 @@ async function createKeyEverywhere(team: Team): Promise<void> {
 }
 
 async function stopColdCluster(team: Team): Promise<void> {
-  for (const hsmId of await team.listHsms(COLD))
+  for (const hsmId of await team.listHsms(coldClusterId))
     await team.follow('Cold clusters', { blocks: [3], env: { HSM: hsmId } })
 }
 

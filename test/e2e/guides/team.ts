@@ -134,7 +134,12 @@ export class Team implements AsyncDisposable {
    * Backs a cluster up, creates a clone of it in another Region as the guide says, and returns its
    * ID. That replaces `exampleId` from now on.
    */
-  async createClone(original: string, region: string, exampleId: string): Promise<string> {
+  async createClone(
+    original: string,
+    region: string,
+    exampleId: string,
+    { isCold = false } = {},
+  ): Promise<string> {
     await this.fleet.fault('backed-up', '--cluster', original, '--copy-to', region)
     const aws = new CloudHSMV2(accessTo(this.fleet, region))
     const backupId = (await aws.describeBackups()).Backups?.[0]?.BackupId ?? ''
@@ -144,8 +149,10 @@ export class Team implements AsyncDisposable {
       SUBNET_A: subnetOf(ACCOUNT, `${region}a`),
       SUBNET_B: subnetOf(ACCOUNT, `${region}b`),
     }
-    const output = await this.follow('Create a clone', { env })
+    const output = await this.follow('Create a clone', { blocks: [0], env })
     const [clusterId = ''] = /cluster-\w{11}/.exec(output) ?? []
+    if (!isCold)
+      await this.follow('Create a clone', { blocks: [1], env: { ...env, CLUSTER: clusterId } })
     this.substitutions.set(exampleId, clusterId)
     return clusterId
   }
