@@ -95,6 +95,7 @@ async function removeUser(team: Team): Promise<void> {
 async function addSecondFamily(team: Team): Promise<void> {
   const heading = 'If your `secret` has no `{user}`'
   const { password } = await team.readLogin(batch)
+  await team.shell('cp stop-signer stop-batch; cp restart-signer restart-batch')
   await team.follow(heading, { passwords: [[/app_batch/, password]] })
   batch.secret = 'hsm/batch'
   await team.run('rotate:start batch --yes')

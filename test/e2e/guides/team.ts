@@ -25,8 +25,8 @@ const BLOCKS = ['docs/change-a-family.md', 'docs/leaked-password.md'].flatMap(re
 const ACCOUNT = '111122223333'
 
 const HOOKS = {
-  'stop-applications': 'touch "stopped-$LOCKSTEP_REGION"; echo "$LOCKSTEP_REGION" >> stops',
-  'start-applications': 'rm -f "stopped-$LOCKSTEP_REGION"',
+  'stop-signer': 'touch "stopped-$LOCKSTEP_REGION"; echo "$LOCKSTEP_REGION" >> stops',
+  'restart-signer': 'rm -f "stopped-$LOCKSTEP_REGION"',
 }
 
 /** A team that follows the guides, with its host, its simulated fleet and its applications. */
