@@ -259,7 +259,7 @@ async function outliveLostRegion(team: Team): Promise<void> {
   await team.expectApplicationsToWork()
 
   expect(await team.recordStops(() => team.follow('Give up a lost Region'))).toEqual([])
-  expect(await team.run('history')).not.toContain(`failback to ${US}`)
+  expect(await team.run('history')).toContain(`gave up ${US}`)
 }
 
 async function stopUsingLockstep(team: Team): Promise<void> {
