@@ -282,7 +282,7 @@ async function runChecks(
     ),
   ])
   const listings = checked.flatMap((health) => health.listings)
-  await settleAll(checked.map((health) => checkAdminState(health, listings)))
+  await settleAll(checked.map((health) => checkAdminState(health, listings, options.adminLogin)))
   throwIfInterrupted(io.signal)
   checkKeys(family, checked)
   checkInactiveUser(family, checked)

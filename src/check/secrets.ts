@@ -122,13 +122,16 @@ async function checkAdminSecret(
 }
 
 /**
- * Checks that `admin-state` is usable in a Region, without reading the passwords in it. Since
- * `rotate admin` creates the second admin, an empty state beside that admin has probably been moved.
+ * Checks that `admin-state` is usable in a Region. Since `rotate admin` creates the second admin, an
+ * empty state beside that admin has probably been moved.
  * @param listings the users of all Regions, because a cold one can't list its own
+ * @param mayRead whether the check may read the state, as with `--admin-login`. Otherwise it can only
+ *   see whether anything was ever written, which may be a mere refusal.
  */
 export async function checkAdminState(
   { family, name, clusters, findings, skip }: RegionHealth,
   listings: readonly UserListing[],
+  mayRead = false,
 ): Promise<void> {
   const { adminContext, settings } = family
   const { adminState, secondAdmin } = settings
@@ -141,7 +144,10 @@ export async function checkAdminState(
     )
   // The account that runs checks may be kept out of that folder on purpose.
   const isEmpty = await findings.catchAsFinding(
-    () => adminContext.states.backendOf(name).isEmpty(),
+    async () =>
+      mayRead
+        ? (await adminContext.states.read(name)).document.generations.length === 0
+        : adminContext.states.backendOf(name).isEmpty(),
     isFolder ? 'note' : undefined,
   )
   // `rotate admin` refuses to run during an outage.

@@ -39,7 +39,7 @@ describe("a repair names a new cluster, and its step brings that cluster's keys"
   })
 
   test('during an outage', async () => {
-    const world = await rotatedWithoutC(AP)
+    const world = await rotatedWithoutC(AP, { secrets: 'empty' })
     await failOverFromSource(world)
     world.hsms.makeKey(B, 'newer')
     list(world, [A, B, C])
@@ -108,6 +108,14 @@ test('a rotation that comes instead of the repair has the same step', async () =
   list(world, [C, B])
   await followSync(world, await world.change('rotate'))
   expect(world.hsms.labelsIn(C)).toEqual(['newer'])
+})
+
+test('a plan warns before it stops a new Region whose secret works, and that has the traffic', async () => {
+  const world = await rotatedWithoutC(AP)
+  list(world, [A, B, C])
+  await failOverFromSource(world)
+  const { plan } = await world.change('rotate', { skip: skipping(US) })
+  expect(plan?.risk?.stops).toContain(AP)
 })
 
 describe('a Region that was given up, and is listed again', () => {

@@ -22,7 +22,7 @@ import { widenFailovers } from '../../family/next-step/widen-failovers.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { readRegionsWaitingForLost } from '../../family/regions/read-family.js'
 import { lostRegions, outageOf, type Region, readableRegions } from '../../family/regions/region.js'
-import { computeStatus, unfinishedKindIn } from '../../family/regions/status.js'
+import { computeStatus, type Status, unfinishedKindIn } from '../../family/regions/status.js'
 import {
   type FailedResult,
   toCommandResult,
@@ -35,10 +35,11 @@ import type { SyncedKey } from '../../key-sync/sync-keys.js'
 import { confirmBatch, planBatch, replanAndApply } from '../../rotation/batch-plan.js'
 import type { RepairOptions } from '../../rotation/kinds/repair.js'
 import type { ChangeRequest, ChangeResult } from '../../rotation/model/change.js'
+import type { RegionWithUsers } from '../../rotation/model/change-context.js'
 import { type PlannedChange, planChange } from '../../rotation/run-change.js'
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import { findFollowUps } from './follow-ups.js'
-import { failbackKind } from './kind.js'
+import { failbackKind, hasUncontactedHsms } from './kind.js'
 import { previewKeys } from './preview-keys.js'
 import { type FailbackKeyOptions, FailbackRejoin } from './rejoin.js'
 
@@ -201,7 +202,7 @@ function concludeFailback(
   const keys = rejoin.syncs.toReversed().flatMap((sync) => sync.keys)
   const findings = [
     ...change.findings,
-    ...(hasEnded ? findingsAfterFailback(plan, rejoin, change) : []),
+    ...(hasEnded ? findingsAfterFailback(plan, rejoin, status) : []),
   ]
   return {
     family,
@@ -242,7 +243,7 @@ function withFollowUps(
 function findingsAfterFailback(
   { family, regions }: PlannedChange,
   { syncs, returning }: FailbackRejoin,
-  { status, plan }: ChangeResult,
+  status: Status,
 ): Finding[] {
   const findings = new Findings(null)
   for (const { region, state } of status.regions) {
@@ -267,14 +268,18 @@ function findingsAfterFailback(
       'NOT_CHECKED',
       "Keys weren't compared, so any that were made during the outage may be missing",
     )
-  for (const note of plan?.notes ?? []) {
-    if (note.type === 'unchecked-region')
-      findings.note(
-        'NOT_CHECKED',
-        `lockstep didn't check the HSMs in ${note.region}. Without a route, checks and rotations fail until they're gone.`,
-      )
-  }
+  noteUncheckedRegions(regions, findings)
   noteColdClusterCost(family.settings, clusters, findings)
   noteUncheckedAppPassword(family.settings, findings)
   return findings.all
+}
+
+function noteUncheckedRegions(regions: readonly RegionWithUsers[], findings: Findings): void {
+  for (const { region, clusters } of regions.filter(hasUncontactedHsms)) {
+    // Only a cold standby can do without a route, and is meant to lose its HSMs again.
+    const ifCold = clusters.every(({ role }) => role === 'cold')
+      ? ". Without a route, checks and rotations fail until they're gone."
+      : ''
+    findings.note('NOT_CHECKED', `lockstep didn't check the HSMs in ${region.name}${ifCold}`)
+  }
 }

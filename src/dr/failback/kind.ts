@@ -113,7 +113,8 @@ function needsNoChange(
   return hasStages(family.settings) || region.state.document.lastPublished === desired
 }
 
-function hasUncontactedHsms(listed: RegionWithUsers): boolean {
+/** Tells whether a Region has HSMs that the plan hasn't contacted. */
+export function hasUncontactedHsms(listed: RegionWithUsers): boolean {
   return listed.clusters.length > 0 && !wasContacted(listed)
 }
 

@@ -9,6 +9,7 @@ import {
   desiredPasswordName,
   historyOf,
   publishedCredentials,
+  type Region,
   readableRegions,
   replacesPublishedPassword,
 } from '../../family/regions/region.js'
@@ -120,11 +121,8 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   const [first = []] = stages
   const stopped =
     workingRegionsToStop(plan, first).length > 0 ? regionNames(first.filter(isStopped)) : []
-  // A Region that was just added has never published a password, so it has no traffic to lose.
-  const added = newClustersOf(plan)
-    .filter(({ state }) => state.document.lastPublished === null)
-    .map(({ region }) => region)
-  const stops = workingRegionsToStop(plan, stages.flat()).filter((name) => !added.includes(name))
+  const established = stages.flat().filter(({ region }) => !isJustAdded(plan, region))
+  const stops = workingRegionsToStop(plan, established)
   const down = [...skipped, ...stopped]
   const { rejoin } = plan.kind
   const lost = rejoin ? [...rejoin.returning, ...rejoin.givenUp] : plan.request.skip.lost
@@ -133,6 +131,16 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   // No traffic goes to a returning Region yet, so stopping that risks nothing.
   if (lost.length > 0 || stops.length === 0 || down.length === 0) return null
   return { stops, down, hasTraffic: false }
+}
+
+/** Tells whether a Region is new, and has no traffic to lose, since its secrets were never filled. */
+function isJustAdded(plan: Plan, { name, state, secrets }: Region): boolean {
+  return (
+    state.document.lastPublished === null &&
+    secrets.length > 0 &&
+    secrets.every(({ credential }) => credential === null) &&
+    newClustersOf(plan).some(({ region }) => region === name)
+  )
 }
 
 function passwordToSet({

@@ -103,6 +103,16 @@ test("after a failback without a route, a check says to delete the standby's HSM
   expect(stepText((await errorOf(world.change('rotate'))).remedy)).toContain('delete its HSMs')
 })
 
+test("a failback with --no-keys doesn't suggest that a warm Region's HSMs should go", async () => {
+  const world = await rotatedWorld({ clusters: TWO_BY_TWO })
+  await failOverFromSource(world)
+  moveToSourceHost(world)
+  const { findings } = await failBack(world, { keys: false })
+  expect(findings.map(({ message }) => String(message))).toContain(
+    `lockstep didn't check the HSMs in ${EU}`,
+  )
+})
+
 async function startedStandby(layout: Layout): Promise<World> {
   const clusters = [
     { region: US, hsms: 2 },

@@ -440,6 +440,7 @@ describe('an empty admin-state', () => {
     world.hsms.setPassword(ADMIN, new Secret('TEST-unknown-1'))
     expect(stepText((await check(world)).next)).toContain('copy the former state')
     expect((await world.run(checkFamily)).state).toBe('not-ready')
+    expect((await check(world)).findings.map(({ code }) => code)).toContain('STATE_UNUSABLE')
   })
 
   test("is found in a folder, without that folder's passphrase", async () => {
