@@ -243,7 +243,12 @@ async function takeStep(
   const working = world.settings.regions
     .filter((region) => world.acceptsPublished(region) && !world.state(region)?.changing?.stopped)
     .map((region) => ({ region, published: world.published(region) }))
-  const manualCredentials = findManualCredentials(scenario)
+  // Exception "first-cold-start": lockstep can't tell that a secret which it has never written was
+  // changed, and the plan of `--start` has no warning.
+  const neverPublished = line.start?.filter((region) => !world.state(region)?.lastPublished) ?? []
+  const manualCredentials = findManualCredentials(scenario).filter(
+    ({ place }) => !neverPublished.some((region) => region === place),
+  )
   const [hooksBefore, runsBefore] = [world.hooks.length, runs.length]
   // A step has no --yes, which during an outage wouldn't be enough for a change.
   const isAsked = checker.failovers.hasOpenOutage && line.command !== 'failback'

@@ -371,7 +371,9 @@ export function currentCredentials(scenario: Scenario, { skip }: CommandLine): C
   const { world, checker } = scenario
   const members = world.settings.members.filter(({ region }) => !skip.includes(region))
   const published = members.flatMap(({ region }) => world.published(region))
-  return scenario.publishedUsers(members[0]?.region).flatMap((user) => {
+  // The first Region's renamed secret may still be empty, while another has switched users.
+  const known = members.find(({ region }) => world.published(region).length > 0) ?? members[0]
+  return scenario.publishedUsers(known?.region).flatMap((user) => {
     const password =
       published.find((credential) => credential.user.name === user.name)?.password ??
       checker.manualPasswords.findLast((candidate) =>
