@@ -6,6 +6,7 @@ import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import type { Claims, StartedCommand } from './commands.js'
 import type { FailoverChecker } from './failover-checker.js'
+import { hsmsWithHiddenRefusal } from './hidden-refusals.js'
 import type { Violation } from './violation.js'
 
 /** Some keys of each HSM, as they were at one moment. */
@@ -129,7 +130,10 @@ export class KeyChecker {
       isUsable && !this.wasExcusedDuring(run, placed)
         ? keysSeenBy(this.#activeNames(placed.region), placed)
         : [...placed.hsm.keys.values()]
-    if (this.world.hsms.all.includes(placed) && !keys.some((key) => key.reference === reference))
+    if (!this.world.hsms.all.includes(placed) || keys.some((key) => key.reference === reference))
+      return
+    // Exception "hidden-owner": a listing leaves out an HSM that has refused the login.
+    if (!hsmsWithHiddenRefusal(this.world, run.process.pid).includes(placed.hsmId))
       this.fail(3, `run ${run.process.pid} vouches for ${reference}, which ${placed.hsmId} lacks`)
   }
 

@@ -8,6 +8,7 @@ import { hasAllCredentials, includesCredential } from '../../src/family/secrets/
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { again, stepText, textOf } from '../assertions/screens.js'
 import type { Claims, CommandLine } from './commands.js'
+import { hsmsWithHiddenRefusal } from './hidden-refusals.js'
 import { actAsKeyOwner } from './key-owners.js'
 import { currentCredentials, hasFailedToShare, isRefusalHidden, runOnce } from './recovery.js'
 import type { Scenario } from './scenario.js'
@@ -71,6 +72,7 @@ export async function followNextSteps(scenario: Scenario): Promise<void> {
       return checker.fail(10, `${stepsTaken} steps don't make the family ready`)
     stepsTaken += 1
     screen = { next: nextStepOf(await takeStep(scenario, step)), after: step.line }
+    if (isStuckOnHiddenOwner(scenario)) return
   }
 }
 
@@ -243,11 +245,8 @@ async function takeStep(
   const working = world.settings.regions
     .filter((region) => world.acceptsPublished(region) && !world.state(region)?.changing?.stopped)
     .map((region) => ({ region, published: world.published(region) }))
-  // Exception "first-cold-start": lockstep can't tell that a secret which it has never written was
-  // changed, and the plan of `--start` has no warning.
-  const neverPublished = line.start?.filter((region) => !world.state(region)?.lastPublished) ?? []
   const manualCredentials = findManualCredentials(scenario).filter(
-    ({ place }) => !neverPublished.some((region) => region === place),
+    ({ place }) => !isFirstColdStart(scenario, line, place),
   )
   const [hooksBefore, runsBefore] = [world.hooks.length, runs.length]
   // A step has no --yes, which during an outage wouldn't be enough for a change.
@@ -292,6 +291,25 @@ function warnsOfAddedUser(
     !hasAllCredentials(world.settings, published) &&
     planText.includes('where a login fails')
   )
+}
+
+/** Exception "hidden-owner": no step gets a failback past an HSM that secretly refuses a key's owner. */
+function isStuckOnHiddenOwner(scenario: Scenario): boolean {
+  const run = scenario.runs.at(-1)
+  if (run?.command !== 'failback' || !hasFailedToShare(scenario)) return false
+  return hsmsWithHiddenRefusal(scenario.world, run.process.pid).length > 0
+}
+
+/**
+ * Exception "first-cold-start": lockstep can't tell that a secret which it has never written was
+ * changed, and the plan of `--start` has no warning.
+ */
+function isFirstColdStart(
+  { world }: Scenario,
+  { start = [] }: CommandLine,
+  place: string,
+): boolean {
+  return start.some((region) => region === place && !world.state(region)?.lastPublished)
 }
 
 /** A password that a person has set, with the HSM or the Region of the secret that has it. */

@@ -2,6 +2,7 @@ import { groupBy } from '../../src/core/collections.js'
 import type { RunEvent } from '../../src/core/io/io.js'
 import type { Credential } from '../../src/core/model/password.js'
 import {
+  hasAllCredentials,
   identitiesWithoutPassword,
   includesCredentials,
   onePerIdentity,
@@ -185,7 +186,9 @@ export class RestartChecker {
     const isUnlisted = lastOfEachKind.some((call) => !isHook(call) && hasFailed(call))
     const regions = this.world.settings.regions.filter((name) => !run.skip.includes(name))
     const lacksLease = regions.some((name) => this.#wasTakenOver({ run, region: name }))
-    const lacksPassword = this.world.published(region).length === 0 && stop.undoCall !== Infinity
+    const lacksPassword =
+      !hasAllCredentials(this.world.settings, this.world.published(region)) &&
+      stop.undoCall !== Infinity
     return isUnlisted || lacksLease || lacksPassword ? 'keys-unknown' : null
   }
 

@@ -72,7 +72,13 @@ export class StageChecker {
     if (name === 'before-change' && !this.#states.get(region)?.changing?.stopped)
       this.fail(8, `run ${pid} stops ${region}, whose state doesn't say so`)
     const isChange = isHook(call) || (HSM_WRITES.includes(name) && !isAdminName(call.user))
-    if (isChange && run.command === 'failback' && this.#needsNoFailback(region, run))
+    // A write that arrives after the run has ended can't be judged by what the Region needs now.
+    if (
+      isChange &&
+      run.command === 'failback' &&
+      !run.process.end &&
+      this.#needsNoFailback(region, run)
+    )
       this.fail(9, `run ${pid} is a failback, and doesn't leave ${region} alone`)
   }
 

@@ -1,0 +1,14 @@
+import type { World } from '../world/world.js'
+
+/**
+ * Returns the HSMs that refuse a password with which a run has logged in to their cluster, while
+ * another HSM of that cluster accepts it. The run can't have seen those refusals.
+ */
+export function hsmsWithHiddenRefusal(world: World, pid: number): string[] {
+  const logins = world.calls.matching({ pid, name: 'login', outcome: 'done' })
+  return logins.flatMap(({ user, password, hsmIds = [] }) => {
+    if (user === undefined || password === undefined) return []
+    const refusing = hsmIds.filter((hsmId) => !world.hsms.accept(user, password, hsmId))
+    return refusing.length < hsmIds.length ? refusing : []
+  })
+}
