@@ -34,6 +34,7 @@ import {
   isUtilityInstalled,
   UNIVERSAL_UTILITY,
 } from '../hsm/client-config/installation.js'
+import { describeRequiredHostConfig } from '../hsm/cloudhsm-cli/host-config-fallback.js'
 import { findUnreachable } from '../hsm/common/routes.js'
 import { openClient } from '../hsm/open-client.js'
 import { requireUserListed } from '../hsm/users/listed-users.js'
@@ -188,6 +189,11 @@ async function diagnoseClusters(
     ...clusterChecks,
     ...routeChecks,
   ]
+  const requiredConfig = client?.requiredHostConfig?.()
+  if (requiredConfig) {
+    const unchecked = describeRequiredHostConfig(requiredConfig)
+    checks.push(await runCheck('utility', null, Promise.resolve({ unchecked })))
+  }
   const [firstListing] = listings
   if (client === null || firstListing === undefined) return [utilityCheck, ...checks]
 

@@ -29,7 +29,7 @@ export interface DoctorCheck {
 }
 
 /** What a successful check found or, as `unchecked`, why the check couldn't be made. */
-export type CheckMessage = string | { readonly unchecked: string }
+export type CheckMessage = string | { readonly unchecked: string | Message }
 
 /** The error codes that point to a problem on this host, whichever Region was being checked. */
 const HOST_ERROR_CODES: readonly ErrorCode[] = [
@@ -50,12 +50,13 @@ export async function runCheck(
   const outcome = await catchExpected(work)
   if (outcome instanceof LockstepError) return failedCheck(topic, region, outcome)
   const checked = typeof outcome === 'string'
+  const message = checked ? outcome : outcome.unchecked
   return {
     topic,
     region,
     code: null,
     checked,
-    message: new Message(checked ? outcome : outcome.unchecked),
+    message: typeof message === 'string' ? new Message(message) : message,
     remedy: null,
   }
 }

@@ -22,14 +22,18 @@ const TOPICS: readonly DoctorCheck['topic'][] = [
   'admin',
 ]
 
+/**
+ * The notes that are always shown: about a utility without `--config`, an untried route, and who
+ * can read the state. The others are only counted.
+ */
+const SHOWN_NOTES: readonly DoctorCheck['topic'][] = ['utility', 'route', 'state']
+
 /** Renders a row for each Region, and what is wrong. With `verbose`, it lists every check. */
 export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): Block[] {
   const failedChecks = checks.filter(({ code }) => code !== null)
   const passedChecks = checks.filter(({ code, checked }) => checked && code === null)
-  // Most notes are only counted. Those about an untried route, and about who can read the state,
-  // are always shown.
   const notes = checks.filter(({ checked }) => !checked)
-  const shownNotes = notes.filter(({ topic }) => verbose || topic === 'state' || topic === 'route')
+  const shownNotes = notes.filter(({ topic }) => verbose || SHOWN_NOTES.includes(topic))
   const rows = [...groupBy(checks, ({ region }) => region)].flatMap(([region, regionChecks]) =>
     region
       ? [

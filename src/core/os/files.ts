@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { Stats } from 'node:fs'
+import { accessSync, constants, existsSync, type Stats } from 'node:fs'
 import { link, lstat, open, readFile, rename, unlink } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
@@ -117,6 +117,17 @@ export function othersMay(access: 'read' | 'write' | 'enter', { mode, uid, gid }
   const accessBits = { read: 0o44, write: 0o22, enter: 0o11 }[access]
   const otherAccountBits = gid === uid ? 0o07 : 0o77
   return (mode & accessBits & otherAccountBits) !== 0
+}
+
+/** Tells whether this account may write both a file, if it exists, and its folder. */
+export function mayReplace(path: string): boolean {
+  try {
+    accessSync(dirname(path), constants.W_OK)
+    if (existsSync(path)) accessSync(path, constants.W_OK)
+    return true
+  } catch {
+    return false
+  }
 }
 
 /**

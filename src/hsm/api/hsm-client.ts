@@ -34,6 +34,11 @@ export interface HsmClient<Session = HsmSession> {
    */
   requirePasswordPrompt?(target: Target, signal: AbortSignal): Promise<void>
   /**
+   * Returns the path of the host's client config if the utility reads no other, and otherwise null.
+   * That is known only after a call of `open`. `describeRequiredHostConfig` words the warning.
+   */
+  requiredHostConfig?(): string | null
+  /**
    * Connects to these targets and checks that their HSMs are the ones that AWS lists.
    * @param signal interrupts connecting and reading at once, with an `interrupted` failure, and
    *   keeps new logins and writes from starting. A login or write that was already sent is

@@ -39,6 +39,7 @@ export function withApprovals(
     responseTimeoutMs: client.responseTimeoutMs,
     readVersion: () => client.readVersion(),
     requirePasswordPrompt: async (target, signal) => client.requirePasswordPrompt?.(target, signal),
+    requiredHostConfig: () => client.requiredHostConfig?.() ?? null,
     open: async (targets, signal) =>
       new ApprovingSession(await client.open(targets, signal), collector),
   }

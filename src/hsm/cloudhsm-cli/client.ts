@@ -8,7 +8,7 @@ import {
 } from '../api/hsm-client.js'
 import type { Target } from '../api/target.js'
 import { cliSessionClusters } from '../client-config/cloudhsm-cli.js'
-import type { HostConfig } from '../client-config/host-config.js'
+import { type HostConfig, readHostConfig } from '../client-config/host-config.js'
 import { retryWhileBusy } from '../common/busy.js'
 import { Dialog, SILENT_AFTER_MS } from '../common/dialog.js'
 import { notStartedError, startProgram } from '../common/program.js'
@@ -88,6 +88,11 @@ export class CliClient implements HsmClient {
     return (await this.#inspect()).version
   }
 
+  /** See `HsmClient.requiredHostConfig`. */
+  requiredHostConfig(): string | null {
+    return this.#configPositions.size === 0 ? this.host.path : null
+  }
+
   /**
    * Starts CloudHSM CLI, and connects to these clusters. See `HsmClient.open`. If the program
    * rejects `--config`, it's started again with that option in the next position, or without it.
@@ -103,11 +108,13 @@ export class CliClient implements HsmClient {
     for (const { clusterId } of targets) requireOneWord(clusterId)
     const program = await this.#inspect()
     const [position] = this.#configPositions
-    if (position === undefined) requireMatchingHostConfig(this.host, targets)
+    // Without `--config`, the program reads the host's file as it is now, and so must the check.
+    const host = position === undefined ? await readHostConfig(this.utility, options) : this.host
+    if (position === undefined) requireMatchingHostConfig(host, targets)
     const start = {
       program,
       position,
-      targets: await routeTargets(targets, this.host, options),
+      targets: await routeTargets(targets, host, options),
       signal,
     }
     const startedAt = performance.now()

@@ -1,8 +1,22 @@
 import { LockstepError, Message } from '../../core/errors/errors.js'
 import { formatCluster, hasAddress } from '../../core/model/cluster.js'
+import { mayReplace } from '../../core/os/files.js'
 import { LockstepCommand } from '../../core/steps/command.js'
 import type { Target } from '../api/target.js'
 import type { HostConfig } from '../client-config/host-config.js'
+
+/**
+ * Returns the warning that this host's client config will have to be rewritten, and whether that
+ * needs root.
+ * @param path what `HsmClient.requiredHostConfig` has returned
+ */
+export function describeRequiredHostConfig(path: string): Message {
+  return new Message(
+    `CloudHSM CLI doesn't take --config, so it reads only ${path}`,
+    'You must rewrite that file after a cold start, and may have to when AWS replaces HSMs. lockstep then stops, and prints the command.',
+    mayReplace(path) ? 'This account may write the file.' : 'Writing the file needs root.',
+  )
+}
 
 /**
  * Checks that the host's client config lists each target's cluster with exactly the addresses that
