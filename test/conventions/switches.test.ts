@@ -6,6 +6,7 @@ import { afterAll, expect, test } from '@jest/globals'
 import { generateX25519Identity } from 'age-encryption'
 import { parse } from 'yaml'
 import { findUser, type HsmUser } from '../../src/core/model/hsm-user.js'
+import { delay } from '../../src/simulator/core/network.js'
 import { SWITCHES, type Switches } from '../../src/simulator/core/switches.js'
 import { run } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
@@ -147,6 +148,35 @@ for (const [utility, variant, fault, kind] of [
       await sim.fault(fault, '--hsm', lastHsm(b))
       const failure = await fastForward(() => failureOf(open([a, b])))
       expect(failure).toMatchObject({ kind, where: { clusterId: b.clusterId } })
+    },
+  )
+}
+
+for (const utility of ['cmu', 'cloudhsm-cli'] as const) {
+  testWithSwitches(
+    { killedSessionMs: 60_000 },
+    `a login of ${utility} outlasts a lost connection, but not a logout or a quit`,
+    async (behaviour) => {
+      const { sim, a, open, openAsAdmin } = await startFleet(utility, { behaviour })
+      const admin = await openAsAdmin(a)
+      const change = () => admin.setPassword(a, APP, OLD, SEND)
+      for (const end of ['logout', 'close'] as const) {
+        const user = await open([a])
+        expect(await user.login(a, APP, OLD, SEND)).toEqual(DONE)
+        await user[end]()
+        expect(await change()).toEqual(DONE)
+      }
+
+      const user = await open([a])
+      await user.login(a, APP, OLD, SEND)
+      await sim.fault('drop', '--hsm', lastHsm(a), '--operation', 'logout')
+      await fastForward(async () => {
+        await Promise.allSettled([user.logout()])
+        await user.close()
+        expect(await change()).toMatchObject({ reason: 'user-logged-in' })
+        await delay(60_000)
+        expect(await change()).toEqual(DONE)
+      })
     },
   )
 }

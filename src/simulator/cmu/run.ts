@@ -34,6 +34,7 @@ export async function runCmu(
     const [word, ...args] = line.trim().split(/\s+/)
     if (word) await runCommand(program, word, args)
   }
+  for (const { connection } of servers) connection?.quit()
   flushAndExit(proc, 0)
 }
 

@@ -17,6 +17,8 @@ const HSM_SWITCHES = {
   acceptsSamePassword: z.boolean().default(true),
   /** Whether a successful login resets failed logins. */
   loginResetsFailures: z.boolean().default(true),
+  /** How long an HSM keeps the login of a client whose connection ended without a logout or quit. */
+  killedSessionMs: milliseconds.default(0),
   /** How long a quorum token is valid. */
   tokenSeconds: z.number().min(0).max(86_400).default(600),
   /**

@@ -71,6 +71,11 @@ export type HsmRequest =
   | { readonly op: 'delete-tokens'; readonly scope: 'user' | 'all' }
   | { readonly op: 'logout' | 'list' | 'challenge' | 'tokens' | 'e2e' }
 
+/** The last line of a utility that ends in an orderly way. It gets no reply, and meets no fault. */
+export interface QuitNotice {
+  readonly op: 'quit'
+}
+
 /** The names of an HSM's operations. Each can have a latency and be the target of a fault. */
 export const OPERATIONS = [
   'connect',

@@ -10,6 +10,7 @@ import {
   type HsmHello,
   type HsmRequest,
   type Operation,
+  type QuitNotice,
 } from '../hsm/protocol.js'
 import { handleRequest } from '../hsm/requests.js'
 import { refused, STATUS } from '../hsm/status.js'
@@ -140,17 +141,21 @@ export class HsmServer {
   #serve(socket: Socket): void {
     const session = this.hsm.openSession(socket.localPort === CLIENT_PORT)
     const connection = { socket, session, caller: callerOf(socket), isMuted: false }
+    let hasQuit = false
     this.#sockets.add(socket)
     // Clients may disconnect at any time.
     socket.on('error', () => undefined)
     socket.on('close', () => {
       this.#sockets.delete(socket)
-      this.hsm.closeSession(session)
+      const { killedSessionMs } = this.hsm.rules
+      if (hasQuit || killedSessionMs === 0) this.hsm.closeSession(session)
+      else void delay(killedSessionMs).then(() => this.hsm.closeSession(session))
     })
     this.#enqueue('connect', () => this.#greet(connection))
-    readJsonLines<HsmRequest>(socket, (request) =>
-      this.#enqueue(request.op, () => this.#answer(connection, request)),
-    )
+    readJsonLines<HsmRequest | QuitNotice>(socket, (request) => {
+      if (request.op === 'quit') hasQuit = true
+      else this.#enqueue(request.op, () => this.#answer(connection, request))
+    })
   }
 
   #greet(connection: Connection): void {

@@ -1,6 +1,6 @@
 import { connect, isIPv6, type Socket } from 'node:net'
 import { readJsonLines, sendJsonLine } from '../core/network.js'
-import type { HsmHello, HsmRequest } from '../hsm/protocol.js'
+import type { HsmHello, HsmRequest, QuitNotice } from '../hsm/protocol.js'
 import type { HsmReply } from '../hsm/status.js'
 import type { UtilityProcess } from './process.js'
 
@@ -80,6 +80,12 @@ export class HsmConnection {
     return new Promise((resolve) => {
       this.#onReply = (reply) => resolve(reply as HsmReply<T> | null)
     })
+  }
+
+  /** Ends the connection in an orderly way, so that the HSM ends its login at once. */
+  quit(): void {
+    sendJsonLine(this.socket, { op: 'quit' } satisfies QuitNotice)
+    this.close()
   }
 
   /** Drops the connection. A pending request then returns null. */

@@ -138,7 +138,7 @@ export class ClusterConnection {
 
   /** Closes the connection to every HSM. */
   close(): void {
-    for (const hsm of this.hsms) hsm.close()
+    for (const hsm of this.hsms) hsm.quit()
   }
 
   async #sendLogin(
