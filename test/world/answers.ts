@@ -38,8 +38,10 @@ export function writeAnswer(replies: readonly HsmReply[], switches: Switches): U
   )
   if (status === undefined) return { kind: 'done' }
   const isShown = commonRefusal(replies) || switches.cliPartialFailure === 'one-refusal'
-  const reason = isShown && switches.errorTexts === 'known' ? REASONS.get(status) : undefined
-  const { text } = status
+  const text = errorText(switches, status.text)
+  if (switches.errorTexts === 'nonsense') return { kind: 'failed', text }
+  if (!isShown && anySucceeded) return { kind: 'failed', text, isPartial: true }
+  const reason = isShown ? REASONS.get(status) : undefined
   return reason === undefined ? { kind: 'failed', text } : { kind: 'refused', reason, text }
 }
 

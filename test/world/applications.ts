@@ -41,6 +41,21 @@ export class Applications {
     for (const { on, key } of this.#strays) on.hsm.conditions.applicationSessions.set(key, 1)
   }
 
+  /** Stops a Region's applications, but the HSMs keep their logins. Returns what ends those. */
+  kill(region: string): () => void {
+    const logins = this.hsms
+      .in(region)
+      .flatMap(({ hsm }) =>
+        hsm.users
+          .filter((user) => hsm.conditions.applicationSessions.has(userMapKey(user)))
+          .map((user) => ({ hsm, session: Object.assign(hsm.openSession(), { user }) })),
+      )
+    this.stop(region)
+    return () => {
+      for (const { hsm, session } of logins) hsm.closeSession(session)
+    }
+  }
+
   /** Logs in a client that no hook stops, on those HSMs of a place that accept it. */
   startStray(place: string, credentials: readonly Credential[]): void {
     for (const on of this.hsms.in(place)) {

@@ -333,7 +333,10 @@ export class World {
    * `password get` would give them.
    */
   #runHook(name: string, region: string, generation: string | undefined): void {
-    if (name === 'before-change') this.applications.stop(region)
+    const { killedSessionMs } = this.hsms.fleet.switches
+    if (name === 'before-change' && killedSessionMs > 0)
+      this.time.after(killedSessionMs, this.applications.kill(region))
+    else if (name === 'before-change') this.applications.stop(region)
     else if (this.settings.secret) this.applications.start(region, this.readByApplications(region))
     else this.applications.start(region, this.credentialsOf(region, generation))
   }

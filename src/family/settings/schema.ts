@@ -174,7 +174,9 @@ export const familySchema = z.strictObject({
     .describe('How long to wait after each stage, up to `1h`.'),
   'wait-for-logout': shortDuration
     .prefault('15s')
-    .describe('How long to keep trying while a user is logged in, up to `1h`.'),
+    .describe(
+      'How long to repeat a password change while the user is logged in, or if it fails for an unknown reason after `before-change`, up to `1h`.',
+    ),
   'response-timeout': shortDuration
     .refine((ms) => ms > 0, "can't be zero")
     .optional()

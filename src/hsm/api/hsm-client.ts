@@ -217,6 +217,8 @@ export interface WriteOptions {
   readonly beforeSend: (command: string, approvedBy?: readonly string[]) => Promise<void>
   /** The signed quorum token, if the write needs one. `withApprovals` supplies it. */
   readonly approval?: ApprovalToken
+  /** Set when a failed write is repeated, so that approvers aren't asked again if it fails again. */
+  readonly reusesApproval?: boolean
 }
 
 /** A target's users, as the utility lists them without a login. */
@@ -291,13 +293,30 @@ export type UtilityResult =
    */
   | { readonly kind: 'refused'; readonly reason: RefusalReason; readonly text: string }
   /** The command failed, for any other reason. */
-  | { readonly kind: 'failed'; readonly text: string }
+  | {
+      readonly kind: 'failed'
+      readonly text: string
+      /** Set if the message says that the write failed on only some of the target's HSMs. */
+      readonly isPartial?: true
+      /** With a quorum, until when the write's approval can be reused, in milliseconds since 1970. */
+      readonly approvedUntil?: number
+    }
   /** The command may have taken effect, and still may. */
   | { readonly kind: 'unknown'; readonly text: string }
 
 /** Tells whether a write was refused because its user is logged in. */
 export function isRefusedAsLoggedIn(result: UtilityResult | null): boolean {
   return result?.kind === 'refused' && result.reason === 'user-logged-in'
+}
+
+/**
+ * Tells whether a write failed in words that lockstep doesn't know. They may mean that the user is
+ * logged in, since AWS hasn't published that message.
+ */
+export function isUnexplainedFailure(
+  result: UtilityResult | null,
+): result is UtilityResult & { kind: 'failed'; isPartial?: never } {
+  return result?.kind === 'failed' && !result.isPartial
 }
 
 /**

@@ -8,6 +8,7 @@ import {
   type HsmClient,
   type HsmSession,
   isRefusedAsLoggedIn,
+  isUnexplainedFailure,
   type LoginOptions,
   type Quorum,
   type UnsignedToken,
@@ -58,6 +59,8 @@ interface Approval {
   readonly token: ApprovalToken
   readonly names: readonly string[]
   readonly purpose: string
+  /** The last time at which to begin a write with it, in milliseconds since 1970. */
+  readonly expiry: number
 }
 
 /**
@@ -70,7 +73,7 @@ class ApprovingSession implements HsmSession {
   readonly #admins = new Map<TargetId, HsmUserRef>()
   readonly #quorums = new Map<TargetId, Promise<Quorum>>()
   /**
-   * The approval of a write that was refused because its user was logged in. Such a write is
+   * The approval of a write that may have failed because its user was logged in. Such a write is
    * retried every few seconds, and reuses the approval so that the approvers needn't sign each
    * time.
    */
@@ -196,10 +199,11 @@ class ApprovingSession implements HsmSession {
     const purpose = this.#purposeOf(target, write.action)
     if (this.#unusedApproval?.purpose === purpose) {
       const result = await this.#send(write, this.#unusedApproval)
-      // After any other failure, get a new approval: the token may have expired, or an HSM may have
-      // used it up.
+      if (write.options.reusesApproval) return result
       if (result.kind === 'done' || result.kind === 'unknown' || isRefusedAsLoggedIn(result))
         return result
+      // After any other failure, get a new approval: the token may have expired, or an HSM may have
+      // used it up.
     }
     return this.#send(write, await this.#getApproval(target, service, required, purpose))
   }
@@ -209,8 +213,9 @@ class ApprovingSession implements HsmSession {
       approval: approval.token,
       beforeSend: (command) => options.beforeSend(command, approval.names),
     })
-    this.#unusedApproval = isRefusedAsLoggedIn(result) ? approval : null
-    return result
+    this.#unusedApproval =
+      isRefusedAsLoggedIn(result) || isUnexplainedFailure(result) ? approval : null
+    return isUnexplainedFailure(result) ? { ...result, approvedUntil: approval.expiry } : result
   }
 
   /**
@@ -240,7 +245,8 @@ class ApprovingSession implements HsmSession {
         signerSignatures.map((signature) => ({ name, signature })),
       )
       const result = await this.session.approve(target, token, signatures)
-      if (result.kind === 'done') return { token, names: [...signaturesByName.keys()], purpose }
+      if (result.kind === 'done')
+        return { token, names: [...signaturesByName.keys()], purpose, expiry }
       throw new LockstepError(
         'APPROVAL_NEEDED',
         new Message(

@@ -16,7 +16,7 @@ import { type CliUser, inconsistentKeys, listedUserSchema, sameRole } from './li
  * The message that counts the HSMs on which a command failed. It may have worked on the others.
  * Source: AWS CloudHSM User Guide, `troubleshoot-sdk5-user-replicate-failures`.
  */
-const PARTIAL_FAILURE = /failed on \d+ of \d+ connections?\b/i
+const PARTIAL_FAILURE = /failed on (\d+) of (\d+) connections?\b/i
 /**
  * The known messages with which an HSM refuses a write. The pattern for a logged-in user is based
  * on CMU's message, because CloudHSM CLI's wording isn't known.
@@ -98,7 +98,8 @@ export function toKeyResult(answer: CliAnswer): UtilityResult {
 /** Classifies the message of a write that didn't succeed as `unknown`, `failed` or `refused`. */
 function classifyWriteFailure(text: string): UtilityResult {
   if (UNANSWERED.test(text.replace(PARTIAL_FAILURE, ''))) return { kind: 'unknown', text }
-  if (PARTIAL_FAILURE.test(text)) return { kind: 'failed', text }
+  const count = PARTIAL_FAILURE.exec(text)
+  if (count && count[1] !== count[2]) return { kind: 'failed', text, isPartial: true }
   const reason = isBusy(text) ? 'busy' : REFUSALS.find(([pattern]) => pattern.test(text))?.[1]
   return reason === undefined ? { kind: 'failed', text } : { kind: 'refused', reason, text }
 }

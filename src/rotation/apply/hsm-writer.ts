@@ -8,6 +8,7 @@ import type { Credential } from '../../core/model/password.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import { type FailedLogin, hasRefused, loginRefusedError } from '../../family/logins/login.js'
 import type { LoginGuard } from '../../family/logins/login-guard.js'
+import { isStopped } from '../../family/regions/condition.js'
 import { isInUseDuringSwitch } from '../../family/regions/region.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import { includesCredential } from '../../family/secrets/credentials.js'
@@ -18,6 +19,7 @@ import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import {
   type HsmSession,
   isRefusedAsLoggedIn,
+  isUnexplainedFailure,
   readListings,
   type TokenKey,
   type UtilityResult,
@@ -62,6 +64,11 @@ export class HsmWriter {
   readonly #loggedInSessions = new WeakSet<HsmSession>()
   /** Whether a verified HSM is copied to the others, if the utility can do that. */
   #mayCopy = true
+  /**
+   * When the stage stops repeating writes that fail in unknown words, in milliseconds since 1970.
+   * The first such failure sets it. The writers of the stage's undo share this object.
+   */
+  #logoutWait: { endsAt?: number } = {}
 
   /**
    * @param goals the Regions' goals, in the order in which they will be set
@@ -109,6 +116,23 @@ export class HsmWriter {
   /** Turns `syncUser` off for passwords from now on, so that no write needs another cluster. */
   stopCopying(): void {
     this.#mayCopy = false
+  }
+
+  /** Gives a new stage the whole of `wait-for-logout` for writes that fail in unknown words. */
+  resetLogoutWait(): void {
+    this.#logoutWait = {}
+  }
+
+  /**
+   * Returns the writer for one Region's undo. It copies no password, and has only what the failed
+   * stage has left of `wait-for-logout`.
+   */
+  forUndo(goal: RegionGoal): HsmWriter {
+    const { family, sessions, guard, leases, retries, createdUsers } = this
+    const writer = new HsmWriter(family, [goal], sessions, guard, leases, retries, createdUsers)
+    writer.stopCopying()
+    writer.#logoutWait = this.#logoutWait
+    return writer
   }
 
   /**
@@ -329,10 +353,45 @@ export class HsmWriter {
           return !isRefusedAsLoggedIn(failure)
         },
       })
-    }
-    if (failure) throw writeError(this.family, write, failure)
+      if (failure) throw writeError(this.family, write, failure)
+    } else if (failure) await this.#repeatOrThrow(write, failure)
     const failedLogin = await this.#verify(write, 'verified')
     if (failedLogin) throw loginRefusedError(write.target, write.credential, failedLogin)
+  }
+
+  /**
+   * Repeats a password change that has failed in unknown words after `before-change`, in case the
+   * HSM still has a session of an application that was stopped. That is only a guess, and the
+   * applications are down meanwhile. So a stage waits only once, and asks no approver again.
+   * @throws {LockstepError} unless a repetition succeeds, and at once for any other failure
+   */
+  async #repeatOrThrow(write: Write, firstFailure: WriteFailure): Promise<void> {
+    const { session, cluster, target, credential } = write
+    const { user, password } = credential
+    const { settings, clock } = this.family
+    const isAfterBeforeChange =
+      user.type === 'CU' && settings.hooks['before-change'] && isStopped(this.goalOf(cluster))
+    const mayBeLoggedIn =
+      isAfterBeforeChange &&
+      isUnexplainedFailure(firstFailure) &&
+      !lacksUser(await session.listUsers(target), user)
+    if (!mayBeLoggedIn) throw writeError(this.family, write, firstFailure)
+
+    this.#logoutWait.endsAt ??= clock.now() + settings.waitForLogoutMs
+    const endsAt = Math.min(this.#logoutWait.endsAt, firstFailure.approvedUntil ?? Infinity)
+    let failure: WriteFailure | null = firstFailure
+    await waitFor(this.family, {
+      what: `${formatTarget(target)} to accept the change of ${user.name}`,
+      limitMs: endsAt - clock.now(),
+      pollMs: LOGOUT_POLL_MS,
+      isOver: async () => {
+        failure = await this.#send(write, [target.region], (options) =>
+          session.setPassword(target, user, password, { ...options, reusesApproval: true }),
+        )
+        return !isUnexplainedFailure(failure) && !isRefusedAsLoggedIn(failure)
+      },
+    })
+    if (failure) throw writeError(this.family, write, failure, firstFailure)
   }
 
   /**
@@ -527,10 +586,15 @@ export class HsmWriter {
   }
 }
 
+/**
+ * Returns the error for a failed write. If the write was repeated, it also quotes the first failure,
+ * since the last one may only say that the approval is used up.
+ */
 function writeError(
   { settings }: FamilyContext,
   { target, credential }: Write,
   failure: WriteFailure,
+  firstFailure = failure,
 ): LockstepError {
   const where = formatTarget(target)
   const user = credential.user.name
@@ -541,9 +605,12 @@ function writeError(
       logoutRemedy(settings, credential),
     )
   }
+  const quotations = [...new Set([firstFailure.text, failure.text])].map(
+    (text) => new Quotation(text),
+  )
   return new LockstepError(
     'WRITE_FAILED',
-    new Message(`${where} didn't confirm the change of ${user}`, new Quotation(failure.text)),
+    new Message(`${where} didn't confirm the change of ${user}`, ...quotations),
   )
 }
 

@@ -25,7 +25,6 @@ import { regionNames } from '../plan/stages.js'
 import { startApplications } from './applications.js'
 import type { RegionGoal } from './goal.js'
 import { wasStopped } from './goal.js'
-import { HsmWriter } from './hsm-writer.js'
 import { SHORT_RETRY_LIMIT_MS } from './retries.js'
 import { beginStage, mayHaveSentWrite, type StageRun } from './run.js'
 import { listActiveClusters, reconnect, setPasswords } from './set-passwords.js'
@@ -180,13 +179,11 @@ function restartGoalOf(stage: StageRun, goal: RegionGoal): RegionGoal | null {
  * minutes after SIGTERM, so the undo may never get past this wait.
  */
 async function undo(failedStage: StageRun, goal: RegionGoal): Promise<void> {
-  const { family, sessions, guard, leases, retries, createdUsers, progress } = failedStage
+  const { sessions, retries, progress } = failedStage
   // `changing` keeps the new generation during this wait, so that a failover needn't wait too.
   await awaitInFlightWrites(failedStage, [goal])
 
-  const writer = new HsmWriter(family, [goal], sessions, guard, leases, retries, createdUsers)
-  writer.stopCopying()
-  const stage = beginStage(failedStage, [goal], writer)
+  const stage = beginStage(failedStage, [goal], failedStage.writer.forUndo(goal))
   async function relist(): Promise<ActiveClusterWithState[]> {
     goal.clusters = await listActiveClusters(stage, goal)
     return changedTargets(goal)

@@ -142,7 +142,12 @@ test.each([
 test.each([
   ['Specified user does not exist', { kind: 'failed' }],
   ['Specified user is inconsistent across the cluster', { kind: 'failed' }],
-  ['Failed on 1 of 2 connections: specified user does not exist', { kind: 'failed' }],
+  [
+    'Failed on 1 of 2 connections: specified user does not exist',
+    { kind: 'failed', isPartial: true },
+  ],
+  ['Failed on 2 of 2 connections', { kind: 'failed' }],
+  ['Failed on 2 of 2 connections: Quorum Failed', { kind: 'refused', reason: 'quorum' }],
   ['An Admin must be logged in to perform this operation', { kind: 'failed' }],
   ['Failed on 1 of 2 connections: timed out', { kind: 'unknown' }],
 ])('a change with "%s" is %j', (text, expected) => {
