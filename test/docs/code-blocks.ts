@@ -94,7 +94,8 @@ function uncommentHooks(yaml: string): string {
   return yaml.replace(/# (?=(before|after)-change:| {2})/g, '')
 }
 
-function blocksIn(markdown: string, language: string): string[] {
+/** Returns the text of each code block in that language. */
+export function blocksIn(markdown: string, language: string): string[] {
   const blocks = [...markdown.matchAll(FENCED_BLOCK)]
   return blocks.filter(([, found]) => found === language).map(([, , text = '']) => text)
 }
