@@ -13,6 +13,7 @@ import { dirname, join } from 'node:path'
 const LAYERS = [
   ['commands'],
   ['cli'],
+  ['selftest'],
   ['dr'],
   [
     'check',
@@ -22,7 +23,6 @@ const LAYERS = [
     'key-sync',
     'password-delivery',
     'rotation',
-    'selftest',
     'status',
     'users',
   ],
