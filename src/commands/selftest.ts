@@ -10,15 +10,15 @@ import {
   renderTest,
 } from '../cli/views/selftest.js'
 import type { ManualStep } from '../selftest/hsm-testbed.js'
-import { planSelftest } from '../selftest/plan.js'
+import { plannedTests, planSelftest } from '../selftest/plan.js'
 import { SelftestRun } from '../selftest/selftest.js'
 import { type SelftestResult, selftestExitCode } from '../selftest/verdict.js'
 
-/** Runs `lockstep selftest`, which tests lockstep's assumptions on the clusters of `--cluster`. */
+/** Runs `lockstep selftest`, which tries lockstep on the clusters of `--cluster`. */
 export default class Selftest extends BaseCommand {
   static override summary = 'Try lockstep on a disposable cluster.'
   static override description =
-    'It tests what lockstep assumes about HSMs and Secrets Manager, and says which commands are safe. It creates its own users, keys and secrets, and deletes them again.'
+    'It rehearses rotations, a failover and the other commands, tests what those assume about HSMs and Secrets Manager, and says which commands are safe. It creates its own users, keys and secrets, and deletes them again. From lockstep.yaml, it takes only the utility and its client config.'
   static override examples = [
     'lockstep selftest --cluster us-east-1/cluster-aaaaaaaaaaa --cluster eu-west-1/cluster-bbbbbbbbbbb --out selftest.txt',
   ]
@@ -71,7 +71,7 @@ export default class Selftest extends BaseCommand {
       io.note(...renderManualStep(step, plan))
       return io.askYesNo('Have you done that?')
     }
-    const total = plan.hsmTests.length + plan.secretTests.length
+    const total = plannedTests(plan).length
     const selftest = new SelftestRun(plan, {
       aws,
       io,

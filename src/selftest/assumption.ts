@@ -1,12 +1,20 @@
 // lockstep was written without a real HSM at hand. Each thing that it assumes about one, or about
-// Secrets Manager, is an `Assumption` with a test that `lockstep selftest` runs.
+// Secrets Manager, is an `Assumption` with a test that `lockstep selftest` runs. A rehearsal has
+// the same form: it assumes that one of lockstep's commands works there, and tests that by running it.
 
 import { AssertionError } from 'node:assert'
 import { isTransient } from '../aws/errors.js'
-import { catchExpected, LockstepError, Message, Quotation } from '../core/errors/errors.js'
+import {
+  catchExpected,
+  type ErrorCode,
+  LockstepError,
+  Message,
+  Quotation,
+} from '../core/errors/errors.js'
 import type { GuardedIo } from '../core/io/interrupt-guard.js'
 import type { Step } from '../core/steps/step.js'
 import { HsmFailure } from '../hsm/api/hsm-client.js'
+import type { Target } from '../hsm/api/target.js'
 
 /** The groups of commands that get a verdict, each with its name on the screen. */
 export const COMMAND_GROUPS = {
@@ -35,9 +43,10 @@ export interface Assumption<T = never> {
   /** What is assumed, short enough for one line. */
   readonly claim: string
   /**
-   * Why we believe the claim. "Seen" means in what others have published about real HSMs or AWS.
+   * Why we believe the claim. "Seen" means in what others have published about real HSMs or AWS. A
+   * rehearsal has no such source.
    */
-  readonly basis: `${'documented' | 'seen' | 'assumed'}: ${string}`
+  readonly basis?: `${'documented' | 'seen' | 'assumed'}: ${string}` | undefined
   /** What goes wrong for the operator if the claim is false. */
   readonly otherwise: string
   /**
@@ -45,13 +54,16 @@ export interface Assumption<T = never> {
    * convenient.
    */
   readonly neededBy: readonly CommandGroup[]
-  /** Whether the later tests on the same kind of testbed run only if this one has passed. */
+  /** Whether the later tests of its kind, and all rehearsals, run only if this one has passed. */
   readonly isPrerequisite?: true
   /** What a person has to do during the test, such as `add an HSM`. */
   readonly manualStep?: string
+  /** Returns how many logins of its own users the test makes fail on purpose, at most. */
+  failedLogins?(targets: readonly Target[]): number
   /**
    * Checks the claim.
-   * @throws {AssertionError} if the claim is false. Most other errors make the test inconclusive.
+   * @throws {AssertionError | TestFailure} if the claim is false. Most other errors make the test
+   * inconclusive.
    */
   test(testbed: T): Promise<void>
 }
@@ -60,6 +72,8 @@ export interface Assumption<T = never> {
 export interface Testbed {
   /** The steps with which a person has yet to undo what they set up for the test. */
   readonly chores?: readonly Step[]
+  /** How long a session that the test has killed has held up a change of its password. */
+  readonly killedSessionMs?: number | null
   /**
    * Deletes everything that the test has created.
    * @param cause the error that has ended the test, if any
@@ -70,6 +84,18 @@ export interface Testbed {
 
 /** The error that skips a test which can't run here. Its message completes "skipped, because …". */
 export class SkipTestError extends Error {}
+
+/** The error that fails a test, with a message that says more than its `otherwise`. */
+export class TestFailure extends LockstepError {
+  /** @param unaffected those of the test's `neededBy` that don't rely on the part that has failed */
+  constructor(
+    code: ErrorCode,
+    text: Message,
+    readonly unaffected: readonly CommandGroup[] = [],
+  ) {
+    super(code, text)
+  }
+}
 
 /** How a test has ended. An error that says nothing about the claim makes it `inconclusive`. */
 export type TestOutcome =
@@ -103,6 +129,7 @@ export async function runTest<T extends Testbed>(
  */
 function outcomeOfError(error: Error): TestOutcome {
   if (error instanceof SkipTestError) return { outcome: 'skipped', reason: error.message }
+  if (error instanceof TestFailure) return { outcome: 'failed', error }
   // That lockstep understands the utility is part of every claim.
   if (error instanceof HsmFailure && error.kind === 'not-understood')
     return { outcome: 'failed', error }

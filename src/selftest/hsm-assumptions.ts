@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict'
 import { awsFlags } from '../aws/aws.js'
-import { catchExpected, LockstepError } from '../core/errors/errors.js'
+import { catchExpected, LockstepError, Message } from '../core/errors/errors.js'
+import type { HsmId } from '../core/ids.js'
 import { type HsmEndpoint, hsmIdsOf } from '../core/model/cluster.js'
 import { findUser } from '../core/model/hsm-user.js'
-import { type Credential, generatePassword } from '../core/model/password.js'
+import type { Credential } from '../core/model/password.js'
+import { Skip } from '../core/model/skip.js'
 import type { UtilityName } from '../core/model/utility.js'
 import { ExternalCommand } from '../core/steps/command.js'
 import { shellQuote } from '../core/text/format.js'
-import { type Assumption, EVERY_GROUP, SkipTestError } from './assumption.js'
+import { HsmFailure, type HsmSession } from '../hsm/api/hsm-client.js'
+import { clusterTarget, type Target } from '../hsm/api/target.js'
+import { type Assumption, EVERY_GROUP, SkipTestError, TestFailure } from './assumption.js'
 import {
   assertDone,
   type HsmTestbed,
@@ -16,11 +20,17 @@ import {
   NO_CLONE,
   requireDone,
   SEND,
+  withOtherPassword,
 } from './hsm-testbed.js'
 import { KEY_ASSUMPTIONS } from './key-assumptions.js'
 
 /** This many failed logins lock a user on one HSM, in a cluster of February 2018 or later. */
 const LOCKOUT_THRESHOLD = 6
+/**
+ * How many users `partial-login` tries. If a login asked only one of three HSMs, one user's four
+ * logins would all fail by chance in one of 20 runs. For five users, it's one in three million.
+ */
+const SPLIT_USERS = 5
 /** The reason for skipping a test whose manual step a person has declined. */
 const STEP_DECLINED = 'you left out a step'
 
@@ -82,10 +92,11 @@ const COMMON_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
     basis: 'assumed: login and loginHSM document only the limit',
     otherwise: 'Refused logins add up over time, so lockstep can lock a user.',
     neededBy: EVERY_GROUP,
+    failedLogins: loginsThatLock,
     async test(testbed) {
       const credential = await testbed.createUser(await testbed.openAsAdmin())
       const session = await testbed.open()
-      for (let count = 0; count < LOCKOUT_THRESHOLD * testbed.target.hsms.length; count++) {
+      for (let count = 0; count < loginsThatLock(testbed.targets); count++) {
         assert.equal(await testbed.acceptsLogin(session, withOtherPassword(credential)), false)
         assert.equal(await testbed.acceptsLogin(session, credential), true)
       }
@@ -97,10 +108,11 @@ const COMMON_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
     basis: 'documented: login, loginHSM',
     otherwise: "lockstep can't repair a user that applications have locked.",
     neededBy: ['change', 'alternate', 'set'],
+    failedLogins: (targets) => loginsThatLock(targets) + 1,
     async test(testbed) {
       const [admin, session] = [await testbed.openAsAdmin(), await testbed.open()]
       const credential = await testbed.createUser(admin)
-      for (let count = 0; count < LOCKOUT_THRESHOLD * testbed.target.hsms.length; count++)
+      for (let count = 0; count < loginsThatLock(testbed.targets); count++)
         await testbed.acceptsLogin(session, withOtherPassword(credential))
       if (await testbed.acceptsLogin(session, credential))
         throw new Error("The user wasn't locked.")
@@ -108,51 +120,6 @@ const COMMON_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
         await admin.setPassword(testbed.target, credential.user, credential.password, SEND),
       )
       assert.equal(await testbed.acceptsLogin(session, credential), true)
-    },
-  },
-  {
-    id: 'logged-in',
-    claim: 'A change of a logged-in user is refused in known words',
-    basis: "assumed: the refusal is documented, but only CMU's words were seen",
-    otherwise:
-      "lockstep doesn't wait for applications to log out, so your before-change hook must.",
-    neededBy: [],
-    async test(testbed) {
-      const [admin, application] = [await testbed.openAsAdmin(), await testbed.open()]
-      const credential = await testbed.createUser(admin)
-      await logInToTestbed(application, testbed.target, credential)
-      const answer = await admin.setPassword(
-        testbed.target,
-        credential.user,
-        generatePassword(),
-        SEND,
-      )
-      assert.equal(answer.kind === 'refused' ? answer.reason : answer, 'user-logged-in')
-      await application.logout()
-      assertDone(await admin.setPassword(testbed.target, credential.user, generatePassword(), SEND))
-    },
-  },
-  {
-    id: 'copy-user',
-    claim: 'Copying a user to a clone creates it, or replaces its password',
-    basis: 'assumed: syncUser documents the password, but user replicate does not',
-    otherwise: "A sync can report success although the clone doesn't have the password.",
-    // A rotation verifies each syncUser by a login, and falls back to changePswd.
-    neededBy: ['sync'],
-    async test(testbed) {
-      const { target, clone } = testbed
-      const admin = await testbed.openAsAdmin([target, clone])
-      const credential = await testbed.createUser(admin)
-      assert.equal(findUser(await admin.listUsers(clone), credential.user), undefined)
-      const row = findUser(await admin.listUsers(target), credential.user)
-      assert.ok(row)
-      const session = await testbed.open([clone])
-      for (const next of [credential, withOtherPassword(credential)]) {
-        if (next !== credential)
-          requireDone(await admin.setPassword(target, next.user, next.password, SEND))
-        assertDone(await admin.replicate(target, clone, row, SEND))
-        assert.equal(await testbed.acceptsLogin(session, next, clone), true)
-      }
     },
   },
   {
@@ -169,54 +136,36 @@ const COMMON_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
   },
 ]
 
-const CMU_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
-  {
-    id: 'server-mode',
-    claim: 'listUsers works in server mode',
-    basis: 'assumed: listUsers names no restriction',
-    otherwise: "lockstep can't use one session for several HSMs.",
-    // `users verify` gives each HSM its own session.
-    neededBy: ['check', 'change', 'set', 'sync'],
-    async test(testbed) {
-      const [, second] = testbed.targets
-      if (second === undefined) throw new SkipTestError('there is only one HSM')
-      const list = async () => (await testbed.open([testbed.target, second])).listUsers(second)
-      // An empty answer looks like a dropped connection, so only a second one counts.
-      const users = await catchExpected(list().catch(list))
-      // If the HSM doesn't answer in global mode either, this throws, and the question stays open.
-      assert.deepEqual(users, await (await testbed.open([second])).listUsers(second))
-    },
-  },
-]
-
 const CLOUDHSM_CLI_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
   {
     id: 'partial-login',
     claim: 'A login fails if one HSM of the cluster refuses it',
     basis: 'assumed: login says only that it reaches all HSMs',
     otherwise: 'lockstep can say that a password works although one HSM refuses it.',
-    neededBy: ['check', 'change', 'alternate', 'verify', 'set'],
+    neededBy: ['check', 'change', 'alternate', 'verify'],
     manualStep: 'add an HSM',
+    failedLogins: () => 4 * SPLIT_USERS,
     async test(testbed) {
-      const credentials = await createUserWithSplitPassword(testbed)
-      const session = await testbed.open()
-      // A login may begin on any HSM. More tries would lock the user, and hide a success.
-      for (const credential of [...credentials, ...credentials])
-        assert.equal(await testbed.acceptsLogin(session, credential), false)
-      // Those refusals prove something only if the same login works once the HSMs agree.
-      const [repaired] = credentials
-      const admin = await testbed.openAsAdmin()
-      requireDone(await admin.setPassword(testbed.target, repaired.user, repaired.password, SEND))
-      await logInToTestbed(session, testbed.target, repaired)
+      const users = await createUsersWithSplitPasswords(testbed)
+      const [admin, session] = [await testbed.openAsAdmin(), await testbed.open()]
+      for (const { old, next } of users) {
+        // More tries would lock the user, and hide a success.
+        for (const credential of [old, next, old, next])
+          assert.equal(await testbed.acceptsLogin(session, credential), false)
+        // Those refusals prove something only if the same login works once the HSMs agree.
+        requireDone(await admin.setPassword(testbed.target, old.user, old.password, SEND))
+        await logInToTestbed(session, testbed.target, old)
+        await session.logout()
+      }
     },
   },
   {
     id: 'lost-hsm',
-    claim: 'The utility notices when it has lost an HSM',
+    claim: 'lockstep notices a lost HSM, and can log in without it',
     basis: 'assumed: AWS documents no command that must reach every HSM',
     otherwise:
       'lockstep can mistake a lost HSM for a wrong password, or miss a write that arrives late.',
-    neededBy: ['check', 'change', 'alternate', 'verify', 'set'],
+    neededBy: EVERY_GROUP,
     manualStep: 'add a firewall rule',
     async test(testbed) {
       const [, hsm] = testbed.target.hsms
@@ -241,7 +190,8 @@ const CLOUDHSM_CLI_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
       try {
         if (!(await testbed.dependencies.isCutOff(testbed.target)))
           throw new SkipTestError('the HSM could still be reached')
-        await assert.rejects(session.readQuorum(testbed.target), { code: 'HSM_UNREACHABLE' })
+        await assertLossIsNoticed(session, testbed.target)
+        await assertLoginWithout(testbed, hsm.hsmId)
       } finally {
         const step = { instruction: 'Remove that rule:', command: removal, fault: `${fault} --off` }
         if (await testbed.dependencies.askPerson(step)) testbed.chores.pop()
@@ -256,34 +206,79 @@ const CLOUDHSM_CLI_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
  */
 export const HSM_ASSUMPTIONS: Readonly<Record<UtilityName, readonly Assumption<HsmTestbed>[]>> = {
   'cloudhsm-cli': [...COMMON_ASSUMPTIONS, ...KEY_ASSUMPTIONS, ...CLOUDHSM_CLI_ASSUMPTIONS],
-  cmu: [...COMMON_ASSUMPTIONS, ...CMU_ASSUMPTIONS],
+  cmu: COMMON_ASSUMPTIONS,
+}
+
+/** Returns how many failed logins lock a user on the first target, even if only one HSM counts each. */
+function loginsThatLock([target]: readonly Target[]): number {
+  return LOCKOUT_THRESHOLD * (target?.hsms.length ?? 0)
 }
 
 /**
- * Creates a user whose password differs between HSMs, and returns the old and the new credential.
- * It changes the password while an HSM joins. In a published measurement, joining took 313 seconds,
+ * Checks that a session notices the loss of an HSM. After a failed login or write, the driver counts
+ * the HSMs, as it does in `listUsers`, and then reads the quorum. Either may be what notices it.
+ */
+async function assertLossIsNoticed(session: HsmSession, target: Target): Promise<void> {
+  await assert.rejects(async () => {
+    await session.listUsers(target)
+    await session.readQuorum(target)
+  }, HsmFailure)
+}
+
+/**
+ * Checks that a new session can log in without an HSM, as with `--skip`. It logs in as the admin,
+ * because a user of its own couldn't be deleted if the firewall rule were left standing.
+ */
+async function assertLoginWithout(testbed: HsmTestbed, hsmId: HsmId): Promise<void> {
+  const target = clusterTarget(testbed.clusters[0], new Skip([], [hsmId]))
+  const admin = await testbed.dependencies.readAdmin(target)
+  try {
+    const session = await openWithCurrentConfig(testbed, target)
+    await session.listUsers(target)
+    await logInToTestbed(session, target, admin)
+  } catch (error) {
+    // If one of the other HSMs is unreachable or busy too, the question stays open.
+    const isBadLuck = error instanceof HsmFailure && ['unreachable', 'busy'].includes(error.kind)
+    if (!(error instanceof LockstepError) || isBadLuck) throw error
+    const message = new Message("--skip can't leave out an HSM that is down", ...error.text.lines)
+    // `users sync` has no `--skip`.
+    throw new TestFailure(error.code, message, ['sync'])
+  }
+}
+
+/**
+ * Creates users whose passwords differ between HSMs, and returns the old and the new credentials.
+ * It changes the passwords while an HSM joins. In a published measurement, joining took 313 seconds,
  * and the new HSM missed all changes after the first 65.
  */
-async function createUserWithSplitPassword(testbed: HsmTestbed): Promise<[Credential, Credential]> {
-  const old = await testbed.createUser(await testbed.openAsAdmin())
-  const next = withOtherPassword(old)
+async function createUsersWithSplitPasswords(
+  testbed: HsmTestbed,
+): Promise<{ old: Credential; next: Credential }[]> {
+  const creator = await testbed.openAsAdmin()
+  const splitUsers = []
+  while (splitUsers.length < SPLIT_USERS) {
+    const old = await testbed.createUser(creator)
+    splitUsers.push({ old, next: withOtherPassword(old) })
+  }
   const fault = `joining --cluster ${testbed.target.clusterId}`
   await askForHsm(testbed, fault)
   await testbed.reset()
   const admin = await testbed.openAsAdmin()
-  // No list shows a password. An HSM that lacks both of these users has missed the change between
+  // No list shows a password. An HSM that lacks both of these users has missed the changes between
   // them.
   const before = await testbed.createUser(admin)
-  requireDone(await admin.setPassword(testbed.target, next.user, next.password, SEND))
+  for (const { next } of splitUsers)
+    requireDone(await admin.setPassword(testbed.target, next.user, next.password, SEND))
   const after = await testbed.createUser(admin)
   const instruction = 'Wait until that HSM is ACTIVE, which takes about five minutes.'
   await requireStep(testbed, { instruction, fault: `${fault} --off` })
   await testbed.reset()
-  await askForConfig(testbed)
-  const users = await (await testbed.open()).listUsers(testbed.target)
+  const users = await (await openWithCurrentConfig(testbed, testbed.target)).listUsers(
+    testbed.target,
+  )
   if (![before, after].every(({ user }) => findUser(users, user)?.inconsistent.length))
     throw new SkipTestError('no HSM was joining while the password changed')
-  return [old, next]
+  return splitUsers
 }
 
 /** Asks a person to add an HSM, and later to delete it, since lockstep deletes no HSM. */
@@ -309,15 +304,15 @@ async function askForHsm(testbed: HsmTestbed, fault: string): Promise<void> {
 }
 
 /**
- * Asks a person to add the new HSM to the host's client config, if CloudHSM CLI can read no other
- * config.
+ * Starts the utility after a test has changed the HSMs. If the utility reads only the host's client
+ * config, and that no longer leads to them, it first asks a person to rewrite the file.
  */
-async function askForConfig(testbed: HsmTestbed): Promise<void> {
-  const error = await catchExpected(testbed.open())
-  if (!(error instanceof LockstepError)) return
-  if (error.code !== 'CLIENT_CONFIG_UNUSABLE' || !error.remedy) throw error
-  await requireStep(testbed, error.remedy)
-  await testbed.dependencies.reloadClient()
+async function openWithCurrentConfig(testbed: HsmTestbed, target: Target): Promise<HsmSession> {
+  const result = await catchExpected(testbed.open([target]))
+  if (!(result instanceof LockstepError)) return result
+  if (result.code !== 'CLIENT_CONFIG_UNUSABLE' || !result.remedy?.command) throw result
+  await requireStep(testbed, result.remedy)
+  return testbed.open([target])
 }
 
 /** Asks a person for a step, and skips the test if they decline. */
@@ -332,8 +327,4 @@ function firewallCommand(action: '-I' | '-D', { eniIp, eniIpV6 }: HsmEndpoint): 
     return `sudo ${program} ${action} OUTPUT -d ${address} -p tcp -j REJECT --reject-with tcp-reset`
   })
   return ExternalCommand.of(commands.join(' && '))
-}
-
-function withOtherPassword({ user }: Credential): Credential {
-  return { user, password: generatePassword() }
 }

@@ -6,14 +6,17 @@ import {
   Quotation,
   throwIfInterrupted,
 } from '../core/errors/errors.js'
+import { systemClock } from '../core/io/clock.js'
 import type { Io } from '../core/io/io.js'
+import { waitFor } from '../core/io/wait.js'
 import type { Cluster } from '../core/model/cluster.js'
 import { inactiveHsmError, inactiveHsms } from '../core/model/cluster-health.js'
 import { findUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import { type Credential, generatePassword } from '../core/model/password.js'
 import { Skip } from '../core/model/skip.js'
 import type { Step } from '../core/steps/step.js'
-import type { HsmClient, HsmSession, UtilityResult } from '../hsm/api/hsm-client.js'
+import { formatList } from '../core/text/format.js'
+import type { HsmClient, HsmSession, UtilityResult, UtilitySession } from '../hsm/api/hsm-client.js'
 import { activeTargets, formatTarget, type Target } from '../hsm/api/target.js'
 import { queryData } from '../hsm/cloudhsm-cli/commands.js'
 import { toCliUser } from '../hsm/cloudhsm-cli/list-users.js'
@@ -29,6 +32,10 @@ export const SEND = { beforeSend: async () => undefined }
 /** The reason for skipping a test that needs a clone. */
 export const NO_CLONE = 'no second --cluster names a clone'
 
+/** How long the selftest waits for the HSMs to end a session whose process it has killed. */
+export const KILLED_SESSION_LIMIT_MS = 10 * 60_000
+const DELETION_POLL_MS = 5_000
+
 /** A cluster, and perhaps its clone. */
 export type TestClusters = readonly [Cluster, ...Cluster[]]
 
@@ -42,14 +49,12 @@ export interface ManualStep extends Step {
 
 /** What the tests of HSMs need from outside. A replay of a report replaces all of it. */
 export interface TestbedDependencies {
-  client: HsmClient
-  /** Replaces `client` by one that has read the host's client config again. */
-  reloadClient(): Promise<void>
+  readonly client: HsmClient<UtilitySession>
   /** Tells whether an HSM of the target accepts no connections from this host. */
   isCutOff(target: Target): Promise<boolean>
   readonly io: Io
-  /** Returns the admin of a target, with its password. */
-  readAdmin(target: Target): Promise<Credential>
+  /** Returns the admin of a cluster, with its password. */
+  readAdmin(cluster: Pick<Cluster, 'clusterId'>): Promise<Credential>
   /** Returns the clusters as AWS lists them now. */
   readClusters(): Promise<TestClusters>
   /** Shows a step, and returns whether the person has taken it. */
@@ -61,9 +66,12 @@ export interface TestbedDependencies {
  */
 export class HsmTestbed implements Testbed {
   readonly chores: Step[] = []
+  /** When `kill` was called, in milliseconds since 1970. */
+  killedAt: number | null = null
   readonly #sessions: HsmSession[] = []
   readonly #deferred: (() => Promise<void>)[] = []
-  #userCount = 0
+  /** The names of the users that the test has tried to create. */
+  readonly #userNames: string[] = []
   #adminError: LockstepError | null = null
 
   /**
@@ -161,11 +169,75 @@ export class HsmTestbed implements Testbed {
 
   /** Creates a user with a random password on `target`. */
   async createUser(admin: HsmSession, type: 'CU' | 'CO' = 'CU'): Promise<Credential> {
-    this.#userCount += 1
-    const user = { type, name: `${this.prefix}${this.#userCount}` }
+    const user = { type, name: `${this.prefix}${this.#userNames.length + 1}` }
+    this.#userNames.push(user.name)
     const password = generatePassword()
     requireDone(await admin.createUser(this.target, user, password, SEND))
     return { user, password }
+  }
+
+  /** Creates a crypto user on every target, with one password. It needs no command that copies. */
+  async createUserEverywhere(): Promise<Credential> {
+    const { user, password } = await this.createUser(await this.openAsAdmin())
+    for (const target of this.targets.slice(1)) {
+      const admin = await this.openAsAdmin([target])
+      requireDone(await admin.createUser(target, user, password, SEND))
+    }
+    await this.#closeSessions()
+    return { user, password }
+  }
+
+  /** Creates a crypto user, and copies it to the clone, so that its keys can be copied there too. */
+  async createReplicatedUser(): Promise<Credential> {
+    const admin = await this.openAsAdmin(this.targets)
+    const credential = await this.createUser(admin)
+    const row = findUser(await admin.listUsers(this.target), credential.user)
+    if (row === undefined) throw new Error(`${credential.user.name} isn't listed.`)
+    requireDone(await admin.replicate(this.target, this.clone, row, SEND))
+    await admin.close()
+    return credential
+  }
+
+  /** Sets a password on these targets, as a person would who doesn't use lockstep. */
+  async setPasswordByHand(
+    { user, password }: Credential,
+    targets: readonly Target[],
+  ): Promise<void> {
+    for (const target of targets) {
+      const admin = await this.openAsAdmin([target])
+      requireDone(await admin.setPassword(target, user, password, SEND))
+      await admin.close()
+    }
+  }
+
+  /** Runs `work` in a new session in which this user is logged in, and then logs out. */
+  async withLogin<T>(
+    credential: Credential,
+    targets: Target[],
+    work: (session: HsmSession) => Promise<T>,
+  ): Promise<T> {
+    const session = await this.open(targets)
+    for (const target of targets) await logInToTestbed(session, target, credential)
+    const result = await work(session)
+    await session.logout()
+    await session.close()
+    return result
+  }
+
+  /** Fails the test unless every target accepts a login in a new session. */
+  async assertAcceptedEverywhere(credential: Credential): Promise<void> {
+    for (const target of this.targets) {
+      const session = await this.open([target])
+      const isAccepted = await this.acceptsLogin(session, credential, target)
+      assert.ok(isAccepted, `${formatTarget(target)} refuses the password.`)
+      await session.close()
+    }
+  }
+
+  /** Kills a session's utility with SIGKILL, so that it can't log out. */
+  async kill(session: HsmSession): Promise<void> {
+    await (session as CliSession | CmuSession).dialog.driver.close(null, 0)
+    this.killedAt = systemClock.now()
   }
 
   /** Logs in and out, and tells whether that worked. It throws if the HSMs give no verdict. */
@@ -193,24 +265,20 @@ export class HsmTestbed implements Testbed {
   }
 
   /**
-   * Ends all sessions, runs the deferred work, and deletes the test's users. Each part is tried a
-   * second time if it fails.
+   * Ends all sessions, runs the deferred work, and deletes the test's users.
    * @param cause the error that has ended the test, if any
    * @throws {LockstepError} `WRITE_FAILED` if users may be left
    */
   async cleanUp(cause?: LockstepError): Promise<void> {
     // A test creates a user before anything else.
-    if (this.#userCount === 0) return this.#closeSessions()
+    if (this.#userNames.length === 0) return this.#closeSessions()
     // If AWS doesn't answer, its earlier list will do.
     await catchExpected(this.reset())
     const problems: Error[] = []
     const deletions = this.targets.map((target) => () => this.#deleteUsers(target))
     for (const work of [...this.#deferred, ...deletions]) {
-      // A user who is logged in can't be deleted, so each part ends its sessions.
-      const attempt = () => work().finally(() => this.#closeSessions())
-      await attempt()
-        .catch(attempt)
-        .catch((error) => problems.push(error))
+      const error = await this.#tryRepeatedly(work)
+      if (error) problems.push(error)
     }
     // An HSM that is joining or degraded keeps its copy, and a command without an answer may arrive
     // later.
@@ -230,8 +298,36 @@ export class HsmTestbed implements Testbed {
           ? firstProblem.text.lines
           : [firstProblem.message]),
       ),
-      `Delete any users named ${this.prefix}*, or the whole test cluster. If such a user owns keys, set its password, and log in as that user to delete them first.`,
+      `Delete ${formatList(this.#userNames)} wherever the HSMs still list ${this.#userNames.length > 1 ? 'them' : 'it'}, or delete the whole test cluster. If such a user owns keys, set its password, and log in as that user to delete them first.`,
     )
+  }
+
+  /**
+   * Tries a part of the cleanup twice, and then for as long as a killed session may keep its user
+   * from being deleted. Returns the last error, or null for success.
+   */
+  async #tryRepeatedly(work: () => Promise<void>): Promise<Error | null> {
+    let lastError: Error | null = null
+    const succeeds = async () => {
+      lastError = await work().then(
+        () => null,
+        (error) => error,
+      )
+      // A user who is logged in can't be deleted, so each try ends its sessions.
+      await this.#closeSessions()
+      return lastError === null
+    }
+    if ((await succeeds()) || (await succeeds()) || this.killedAt === null) return lastError
+    await waitFor(
+      { clock: systemClock, io: this.dependencies.io },
+      {
+        what: 'the HSMs to delete the user of the killed session',
+        limitMs: this.killedAt + KILLED_SESSION_LIMIT_MS - systemClock.now(),
+        pollMs: DELETION_POLL_MS,
+        isOver: succeeds,
+      },
+    )
+    return lastError
   }
 
   async #closeSessions(): Promise<void> {
@@ -249,6 +345,11 @@ export class HsmTestbed implements Testbed {
   async #listTestUsers(session: HsmSession, target: Target): Promise<HsmUserRef[]> {
     return (await session.listUsers(target)).filter(({ name }) => name.startsWith(this.prefix))
   }
+}
+
+/** Returns the same user with another, random password. */
+export function withOtherPassword({ user }: Credential): Credential {
+  return { user, password: generatePassword() }
 }
 
 /**

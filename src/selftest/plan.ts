@@ -2,22 +2,23 @@
 
 import { randomBytes } from 'node:crypto'
 import { type Aws, fetchCallerOrUnknown } from '../aws/aws.js'
-import { catchExpected, LockstepError } from '../core/errors/errors.js'
+import { LockstepError } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import { requireClones } from '../core/model/clones.js'
 import { type ClusterRef, formatCluster, isCold } from '../core/model/cluster.js'
 import { requireActive } from '../core/model/cluster-health.js'
 import { Skip } from '../core/model/skip.js'
 import type { UtilityName } from '../core/model/utility.js'
-import { tryOrNull } from '../core/try-or-null.js'
 import { requireCluster, searchProfiles } from '../discovery/discover.js'
-import { readSettingsFile } from '../family/settings/settings-file.js'
-import { chooseUtility } from '../hsm/client-config/installation.js'
+import { activeTargets } from '../hsm/api/target.js'
 import type { Assumption } from './assumption.js'
+import type { FamilyTestbed } from './family-testbed.js'
 import { HSM_ASSUMPTIONS } from './hsm-assumptions.js'
 import type { HsmTestbed, TestClusters } from './hsm-testbed.js'
+import { REHEARSALS } from './rehearsals.js'
 import { SECRET_ASSUMPTIONS } from './secret-assumptions.js'
 import type { SecretTestbed, TestRegions } from './secret-testbed.js'
+import { findTestedUtility, type TestedUtility } from './tested-utility.js'
 
 /** The flags of `selftest` that decide what is tested. */
 interface SelftestFlags {
@@ -28,26 +29,24 @@ interface SelftestFlags {
 }
 
 /** The tests that a selftest would run, and where it would run them. */
-export interface SelftestPlan {
+export interface SelftestPlan extends TestedUtility {
   readonly clusters: TestClusters
+  /** Where Secrets Manager is tested. A rehearsal's secrets are in its clusters' Regions. */
   readonly regions: TestRegions
-  readonly utility: UtilityName
   /** The ARN of the signed-in identity. */
   readonly caller: string
   readonly simulated: boolean
-  /**
-   * The families of lockstep.yaml that use these clusters, which may therefore be in production.
-   */
-  readonly families: readonly string[]
   /** The prefix of the names of all test users and keys. */
   readonly prefix: string
   readonly hsmTests: readonly Assumption<HsmTestbed>[]
   readonly secretTests: readonly Assumption<SecretTestbed>[]
+  readonly rehearsals: readonly Assumption<FamilyTestbed>[]
 }
 
 /**
  * Finds the named clusters, checks that they can be tested, and chooses the tests.
- * @throws {LockstepError} `USAGE`, `CLUSTER_UNUSABLE`, `NOT_A_CLONE`, and as `findClusters` does
+ * @throws {LockstepError} `USAGE`, `SETTINGS_INVALID`, `CLUSTER_UNUSABLE`, `NOT_A_CLONE`, and as
+ * `findClusters` does
  */
 export async function planSelftest(aws: Aws, flags: SelftestFlags): Promise<SelftestPlan> {
   const { cluster: refs, region: namedRegions, only } = flags
@@ -61,7 +60,8 @@ export async function planSelftest(aws: Aws, flags: SelftestFlags): Promise<Self
     requireActive(cluster, Skip.NOTHING, "Wait until it's ACTIVE.")
   }
 
-  const utility = chooseUtility({}, clusters)
+  const testedUtility = await findTestedUtility(clusters)
+  const { utility } = testedUtility.installation
   const ids = assumptionsOf(utility).map(({ id }) => id)
   if (only?.some((id) => !ids.includes(id)))
     throw new LockstepError(
@@ -76,19 +76,31 @@ export async function planSelftest(aws: Aws, flags: SelftestFlags): Promise<Self
   return {
     clusters,
     regions: [first, ...others],
-    utility,
+    ...testedUtility,
     caller: await fetchCallerOrUnknown(aws, scope),
     simulated: await aws.isSimulated(scope),
-    families: await findFamilies(clusters),
     prefix: `selftest_${randomBytes(4).toString('hex')}_`,
-    hsmTests: selectTests(HSM_ASSUMPTIONS[utility], only),
-    secretTests: selectTests(SECRET_ASSUMPTIONS, only),
+    ...selectTests(utility, only),
   }
 }
 
 /** Returns all that lockstep assumes when it uses this utility. */
 export function assumptionsOf(utility: UtilityName): Assumption[] {
-  return [...HSM_ASSUMPTIONS[utility], ...SECRET_ASSUMPTIONS]
+  return [...HSM_ASSUMPTIONS[utility], ...SECRET_ASSUMPTIONS, ...REHEARSALS[utility]]
+}
+
+/** Returns the tests of a plan, in the order in which they run. */
+export function plannedTests({ hsmTests, secretTests, rehearsals }: SelftestPlan): Assumption[] {
+  return [...hsmTests, ...secretTests, ...rehearsals]
+}
+
+/** Returns how many logins these tests of a plan make fail on purpose, at most. */
+export function countFailedLogins(
+  { clusters, installation }: SelftestPlan,
+  tests: readonly Assumption[],
+): number {
+  const targets = clusters.flatMap((cluster) => activeTargets(installation.utility, cluster))
+  return tests.reduce((sum, test) => sum + (test.failedLogins?.(targets) ?? 0), 0)
 }
 
 /**
@@ -108,27 +120,21 @@ export async function findClusters(
   return [first, ...others]
 }
 
-/**
- * Returns the names of the families in lockstep.yaml that have one of these clusters. The selftest
- * needs no settings, so a missing or invalid file is no error.
- */
-async function findFamilies(clusters: TestClusters): Promise<string[]> {
-  const file = await catchExpected(readSettingsFile(undefined, { ignoresMisplaced: true }))
-  if (file instanceof LockstepError) return []
-  const ids = clusters.map(({ clusterId }) => clusterId)
-  return file.names.filter((name) =>
-    tryOrNull(() => file.family(name))?.members.some(({ clusterId }) => ids.includes(clusterId)),
-  )
-}
-
 /** Returns the tests that `--only` names, with their prerequisites. */
-function selectTests<T>(
-  all: readonly Assumption<T>[],
-  only?: readonly string[],
-): readonly Assumption<T>[] {
-  if (only === undefined) return all
-  const last = all.findLastIndex(({ id }) => only.includes(id))
-  return all
-    .slice(0, last + 1)
-    .filter(({ id, isPrerequisite }) => isPrerequisite || only.includes(id))
+function selectTests(
+  utility: UtilityName,
+  only: readonly string[] | undefined,
+): Pick<SelftestPlan, 'hsmTests' | 'secretTests' | 'rehearsals'> {
+  const isNamed = ({ id }: Assumption) => only?.includes(id) ?? true
+  const rehearsals = REHEARSALS[utility].filter(isNamed)
+
+  function select<T>(tests: readonly Assumption<T>[]): Assumption<T>[] {
+    const end = rehearsals.length > 0 ? tests.length : tests.findLastIndex(isNamed) + 1
+    return tests.slice(0, end).filter((test) => test.isPrerequisite || isNamed(test))
+  }
+  return {
+    hsmTests: select(HSM_ASSUMPTIONS[utility]),
+    secretTests: select(SECRET_ASSUMPTIONS),
+    rehearsals,
+  }
 }

@@ -1,22 +1,32 @@
 // The file of `selftest --out`. It's meant for a public issue, and has all that a replay needs.
 
 import { stringify } from 'yaml'
-import { getOrCreate } from '../core/collections.js'
+import { getOrCreate, groupBy } from '../core/collections.js'
 import type { LockstepError } from '../core/errors/errors.js'
 import type { Cluster, Hsm } from '../core/model/cluster.js'
 import type { UtilityName } from '../core/model/utility.js'
 import { MASK } from '../core/text/redactor.js'
 import { VERSION } from '../core/version.js'
 import { Transcript } from '../hsm/api/transcript.js'
+import { describeRequiredHostConfig } from '../hsm/cloudhsm-cli/host-config-fallback.js'
 import type { Turn } from '../hsm/pty/terminal-driver.js'
 import { createAnonymizer } from './anonymize.js'
+import { COMMAND_GROUPS } from './assumption.js'
 import type { TestClusters } from './hsm-testbed.js'
+import { describeKilledSession } from './killed-session.js'
 import type { SelftestPlan } from './plan.js'
 import type { SelftestResult, TestResult } from './verdict.js'
 
-const HEADER = `# The report of lockstep selftest, in YAML. It has no passwords, and placeholders stand for
-# accounts, ARNs, addresses, resource IDs and serial numbers. It does show Regions, and the users and
-# public keys under "names". An answer that repeats appears once, and then as *a1 or the like.
+const HEADER = `# The report of lockstep selftest, in YAML. It has no passwords, and placeholders
+# stand for accounts, ARNs, addresses, resource IDs and serial numbers. It does
+# show Regions, and the users and public keys under "names".
+
+`
+
+const END_OF_SUMMARY = `
+# The rest is for lockstep's maintainers: the whole errors, and the dialog with
+# the utility. An answer that repeats appears once, and then as *a1 or the like.
+
 `
 
 const HEADER_WITHOUT_TRANSCRIPT = `# The transcript is left out, because it would have given a password away. Give the test cluster's
@@ -26,20 +36,28 @@ const HEADER_WITHOUT_TRANSCRIPT = `# The transcript is left out, because it woul
 /** A user's name or a key's label, in CloudHSM CLI's JSON or in a row of CMU's `listUsers`. */
 const NAME = /(?<="(?:username|label)": ?")[^"]+|(?<=\b(?:CO|CU|AU|PCO) {2,40})\S+/g
 
-/** The contents of the file that `selftest --out` writes as YAML. */
-export interface SelftestReport {
+/** The first page of a report, which is for people. */
+interface ReportSummary {
   readonly simulated: boolean
   readonly utility: UtilityName
   readonly versions: Readonly<Record<'lockstep' | 'node' | 'utility' | 'hsm', string | null>>
-  readonly verdicts: SelftestResult['verdicts']
-  readonly tests: readonly (Pick<TestResult, 'id' | 'outcome'> & {
-    readonly detail: string | undefined
-  })[]
+  /** The verdicts, under the names of their commands. */
+  readonly verdicts: Readonly<Record<string, string>>
+  /** What has gone wrong and what was measured, in sentences. */
+  readonly findings: readonly string[]
+  /** The IDs of the tests, by outcome, with spaces between them. */
+  readonly tests: Readonly<Record<string, string>>
   /**
    * The cluster's own users and key labels, so that a person needn't search the transcript for
    * them.
    */
   readonly names: readonly string[]
+}
+
+/** The contents of the file that `selftest --out` writes as YAML. */
+export interface SelftestReport extends ReportSummary {
+  /** Why a test hasn't passed, by its ID. */
+  readonly details: Readonly<Record<string, string | undefined>>
   readonly cleanUpErrors: readonly string[]
   readonly transcript: readonly RecordedTest[]
 }
@@ -86,40 +104,52 @@ export class Recording {
 
   /**
    * Returns the anonymized report as YAML. If that would give a password away, it returns only the
-   * versions and the tests' outcomes.
+   * versions, the verdicts and the tests' outcomes.
    */
-  format({ simulated, utility, clusters, prefix }: SelftestPlan, result: SelftestResult): string {
+  format(plan: SelftestPlan, result: SelftestResult): string {
     this.#takeSessions()
+    const { details, cleanUpErrors, transcript, ...summary } = anonymizeReport({
+      ...this.#summarize(plan, result),
+      details: Object.fromEntries(result.tests.map((test) => [test.id, detailOf(test)])),
+      cleanUpErrors: result.cleanUpErrors.map(describeError),
+      transcript: this.#tests,
+    })
+    const rest = stringify({ details, cleanUpErrors, transcript }, { lineWidth: 0 })
+    const text = formatSummary(summary) + END_OF_SUMMARY + rest
+    if (!text.includes(MASK)) return HEADER + text
+    // A mask in a known text, as in "Enter [secret]:", shows what it hides.
+    const { simulated, utility, versions, verdicts, tests } = summary
+    return (
+      HEADER_WITHOUT_TRANSCRIPT + formatSummary({ simulated, utility, versions, verdicts, tests })
+    )
+  }
+
+  #summarize(
+    { simulated, installation, clusters, prefix }: SelftestPlan,
+    result: SelftestResult,
+  ): ReportSummary {
     const names = this.#tests
       .flatMap(({ sessions }) => sessions.flatMap(({ turns }) => turns))
       .flatMap(({ printed }) => printed.match(NAME) ?? [])
-    const report: SelftestReport = {
+    const testsByOutcome = [...groupBy(result.tests, ({ outcome }) => outcome)]
+    return {
       simulated,
-      utility,
+      utility: installation.utility,
       versions: {
         lockstep: VERSION,
         node: `${process.version} ${process.platform} ${process.arch}`,
         utility: this.utilityVersion,
         hsm: clusters.map(({ hsmType, mode }) => `${hsmType} (${mode ?? 'FIPS'})`).join(', '),
       },
+      verdicts: Object.fromEntries(
+        result.verdicts.map(({ group, safety }) => [COMMAND_GROUPS[group], safety]),
+      ),
+      findings: findingsOf(result),
+      tests: Object.fromEntries(
+        testsByOutcome.map(([outcome, tests]) => [outcome, tests.map(({ id }) => id).join(' ')]),
+      ),
       names: [...new Set(names)].filter((name) => !name.startsWith(prefix)),
-      verdicts: result.verdicts,
-      tests: result.tests.map((test) => ({
-        id: test.id,
-        outcome: test.outcome,
-        detail: detailOf(test),
-      })),
-      cleanUpErrors: result.cleanUpErrors.map(describeError),
-      transcript: this.#tests,
     }
-    const text = stringify(anonymizeReport(report), { lineWidth: 0 })
-    if (!text.includes(MASK)) return HEADER + text
-    // A mask in a known text, as in "Enter [secret]:", shows what it hides.
-    const tests = result.tests.map(({ id, outcome }) => ({ id, outcome }))
-    return (
-      HEADER_WITHOUT_TRANSCRIPT +
-      stringify({ simulated, utility, versions: report.versions, tests })
-    )
   }
 
   /**
@@ -130,6 +160,26 @@ export class Recording {
     for (const { program } of this.transcript.runs.splice(0))
       this.#tests.at(-1)?.sessions.push({ turns: program.turns(), exitCode: program.exitCode })
   }
+}
+
+function formatSummary(summary: Partial<ReportSummary>): string {
+  // An empty line before each section makes the page easier to read.
+  return stringify(summary).replace(/^\w+:$/gm, '\n$&')
+}
+
+function findingsOf({
+  tests,
+  killedSession,
+  requiredHostConfig,
+  cleanUpErrors,
+}: SelftestResult): string[] {
+  const findings = tests
+    .filter(({ outcome }) => outcome === 'failed')
+    .map(({ id, otherwise }) => `The test ${id} failed. ${otherwise}`)
+  if (killedSession) findings.push(describeKilledSession(killedSession))
+  if (requiredHostConfig) findings.push(describeRequiredHostConfig(requiredHostConfig).headline)
+  if (cleanUpErrors.length > 0) findings.push('Test users, keys or secrets may be left.')
+  return findings
 }
 
 function toRecordedCluster({
@@ -165,7 +215,7 @@ function describeError({ code, message }: LockstepError): string {
  * Anonymizes every text. Equal objects become the same object, which YAML writes only once, so that
  * a person has less to read before sharing the report.
  */
-function anonymizeReport(report: SelftestReport): unknown {
+function anonymizeReport(report: SelftestReport): SelftestReport {
   const anonymize = createAnonymizer()
   const objects = new Map<string, unknown>()
   return JSON.parse(JSON.stringify(report), (_, value) => {

@@ -5,40 +5,27 @@ import { hasCode } from '../core/errors/errors.js'
 import { sha256Hex } from '../core/sha256.js'
 import { Secret } from '../core/text/secret.js'
 import type { Assumption } from './assumption.js'
+import { EVERY_GROUP } from './assumption.js'
 import type { SecretTestbed } from './secret-testbed.js'
 
 const RACES = 5
-/** The commands that keep a state in Secrets Manager. */
-const GROUPS_WITH_STATE = ['check', 'change', 'alternate', 'keys'] as const
+/** The commands that write to a family's state, if only to record a refused login. */
+const GROUPS_WITH_STATE = EVERY_GROUP.filter((group) => group !== 'verify')
 
 /** What lockstep assumes about Secrets Manager. The sources are pages of its API reference. */
 export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
-  {
-    id: 'empty-secret',
-    claim: 'A secret can exist without a value',
-    basis: 'documented: CreateSecret, PutSecretValue',
-    otherwise: "lockstep can't use the secrets that init creates.",
-    neededBy: GROUPS_WITH_STATE,
-    isPrerequisite: true,
-    async test(testbed) {
-      const secret = await testbed.create()
-      assert.equal(await secret.read(), null)
-      assert.equal((await secret.describe()).isEmpty, true)
-      await secret.put(version(1, 'first'))
-      assert.equal(await testbed.readSettledText(secret), 'first')
-      assert.equal((await secret.describe()).isEmpty, false)
-    },
-  },
   {
     id: 'read-lag',
     claim: 'A read shows a write within 5 seconds',
     basis: 'assumed: PutSecretValue documents the ID, but no time',
     otherwise: 'A run can go on after another run has taken over from it.',
     neededBy: GROUPS_WITH_STATE,
+    isPrerequisite: true,
     async test(testbed) {
       const secret = await testbed.create()
       for (const next of [version(1, 'first'), version(2, 'second')]) {
         await secret.put(next)
+        if ((await secret.read())?.id !== next.id) testbed.waiter.hasSeenLag = true
         assert.equal(await testbed.readSettledText(secret), next.text.reveal())
         assert.equal((await secret.read())?.id, next.id)
       }

@@ -10,8 +10,12 @@ import {
 import type { Aws, AwsScope } from '../aws/aws.js'
 import { awsError } from '../aws/errors.js'
 import { AwsSecret } from '../aws/secret.js'
-import { catchExpected, hasCode, LockstepError } from '../core/errors/errors.js'
+import { catchExpected, hasCode, LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
+import { systemClock } from '../core/io/clock.js'
+import type { Io } from '../core/io/io.js'
+import { waitFor } from '../core/io/wait.js'
 import { formatList } from '../core/text/format.js'
+import type { Secret } from '../core/text/secret.js'
 import { SkipTestError, type Testbed } from './assumption.js'
 
 /** The prefix of the names of all test secrets. */
@@ -34,6 +38,29 @@ const DENY_PUTS = JSON.stringify({
 /** A Region for the secrets, and perhaps another for their replicas. */
 export type TestRegions = readonly [AwsScope, ...AwsScope[]]
 
+/** Gives Secrets Manager time to become consistent. */
+export class SecretsWaiter {
+  /** Whether a test has read an outdated value. Until then, the simulator gets no time. */
+  hasSeenLag = false
+
+  constructor(
+    private readonly io: Io,
+    private readonly simulated: boolean,
+  ) {}
+
+  /**
+   * Waits for as long as AWS may need.
+   * @throws {LockstepError} `INTERRUPTED`
+   */
+  async wait(ms: number): Promise<void> {
+    const io = this.io
+    const simulatorMs = this.hasSeenLag ? READ_LAG_MS : 0
+    const limitMs = this.simulated ? simulatorMs : ms
+    await waitFor({ clock: systemClock, io }, { what: 'Secrets Manager to settle', limitMs })
+    throwIfInterrupted(io.signal)
+  }
+}
+
 /** Makes the throwaway secrets of one test, and touches no others. */
 export class SecretTestbed implements Testbed {
   /**
@@ -42,22 +69,23 @@ export class SecretTestbed implements Testbed {
    */
   readonly created = new Set<AwsSecret>()
 
-  /**
-   * Creates a testbed that has no secrets yet.
-   * @param wait gives AWS time to become consistent
-   */
   constructor(
     readonly aws: Aws,
     private readonly regions: TestRegions,
-    private readonly wait: (ms: number) => Promise<void>,
+    readonly waiter: SecretsWaiter,
   ) {}
 
   /** Creates an empty secret. */
-  async create(region = this.regions[0].region, name = newName()): Promise<AwsSecret> {
+  async create(region = this.regions[0].region, name = newSecretName()): Promise<AwsSecret> {
     const secret = new AwsSecret(this.aws, { ...this.regions[0], region }, name)
     await this.#create(secret)
-    await this.wait(READ_LAG_MS)
+    await this.settle()
     return secret
+  }
+
+  /** Creates a secret for a rehearsal, and doesn't wait for it. Without `text`, it's empty. */
+  async createIn(scope: AwsScope, name: string, text?: Secret): Promise<void> {
+    await this.#create(new AwsSecret(this.aws, scope, name), { SecretString: text?.reveal() })
   }
 
   /** Creates a secret with the text `first`, and its replica. */
@@ -65,11 +93,11 @@ export class SecretTestbed implements Testbed {
     const [scope, second] = this.regions
     if (second === undefined) throw new SkipTestError('no second --region was given')
     const { region } = second
-    const primary = new AwsSecret(this.aws, scope, newName())
+    const primary = new AwsSecret(this.aws, scope, newSecretName())
     await this.#create(primary, { SecretString: 'first', AddReplicaRegions: [{ Region: region }] })
     const replica = new AwsSecret(this.aws, { ...scope, region }, primary.name)
     this.created.add(replica)
-    await this.wait(PROPAGATION_MS)
+    await this.waiter.wait(PROPAGATION_MS)
     return { primary, replica }
   }
 
@@ -77,7 +105,7 @@ export class SecretTestbed implements Testbed {
   async promote(replica: AwsSecret): Promise<void> {
     const command = new StopReplicationToReplicaCommand({ SecretId: replica.name })
     await this.#call(replica, 'StopReplicationToReplica', (client) => client.send(command))
-    await this.wait(REPLICA_REMOVAL_MS)
+    await this.waiter.wait(REPLICA_REMOVAL_MS)
   }
 
   /** Gives a secret a policy that denies `PutSecretValue` to everyone. */
@@ -87,14 +115,17 @@ export class SecretTestbed implements Testbed {
       ResourcePolicy: DENY_PUTS,
     })
     await this.#call(secret, 'PutResourcePolicy', (client) => client.send(command))
-    await this.wait(PROPAGATION_MS)
+    await this.waiter.wait(PROPAGATION_MS)
   }
 
-  /**
-   * Waits until every earlier write must be visible, and returns the text of AWSCURRENT, if any.
-   */
+  /** Waits until every earlier write must be visible. */
+  settle(): Promise<void> {
+    return this.waiter.wait(READ_LAG_MS)
+  }
+
+  /** Waits as `settle` does, and returns the text of AWSCURRENT, if any. */
   async readSettledText(secret: AwsSecret): Promise<string | undefined> {
-    await this.wait(READ_LAG_MS)
+    await this.settle()
     return (await secret.read())?.text.reveal()
   }
 
@@ -151,7 +182,7 @@ export class SecretTestbed implements Testbed {
       await catchExpected(
         this.#call(secret, 'RemoveRegionsFromReplication', (client) => client.send(command)),
       )
-      await this.wait(REPLICA_REMOVAL_MS)
+      await this.waiter.wait(REPLICA_REMOVAL_MS)
     }
     await this.#delete(secret)
   }
@@ -170,6 +201,7 @@ export class SecretTestbed implements Testbed {
   }
 }
 
-function newName(): string {
+/** Returns a name that no secret has yet. */
+export function newSecretName(): string {
   return SECRET_PREFIX + randomUUID()
 }

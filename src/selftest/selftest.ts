@@ -1,11 +1,10 @@
-// Runs the tests of a confirmed plan: first those of the HSMs, then those of Secrets Manager.
+// Runs the tests of a confirmed plan: first those of the HSMs, then those of Secrets Manager, and
+// last the rehearsals, which need both.
 
 import type { Aws } from '../aws/aws.js'
-import { hasCode, type LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
-import { systemClock } from '../core/io/clock.js'
+import { hasCode, type LockstepError } from '../core/errors/errors.js'
 import { type GuardedIo, withInterruptGuard } from '../core/io/interrupt-guard.js'
 import type { Io } from '../core/io/io.js'
-import { waitFor } from '../core/io/wait.js'
 import type { HsmUserRef } from '../core/model/hsm-user.js'
 import type { Step } from '../core/steps/step.js'
 import { AdminPasswords } from '../family/context/admin-passwords.js'
@@ -15,10 +14,12 @@ import { findProgram } from '../hsm/common/program.js'
 import { findUnreachable } from '../hsm/common/routes.js'
 import { openClient } from '../hsm/open-client.js'
 import { type Assumption, CANCELED, runTest, type Testbed, type TestOutcome } from './assumption.js'
+import { FamilyTestbed } from './family-testbed.js'
 import { HsmTestbed, type TestbedDependencies, type TestClusters } from './hsm-testbed.js'
+import { judgeKilledSession, type KilledSession } from './killed-session.js'
 import { findClusters, type SelftestPlan } from './plan.js'
 import { Recording } from './report.js'
-import { SecretTestbed } from './secret-testbed.js'
+import { SecretsWaiter, SecretTestbed } from './secret-testbed.js'
 import { addVerdicts, type SelftestResult, type TestResult } from './verdict.js'
 
 interface SelftestOptions {
@@ -43,13 +44,16 @@ export class SelftestRun {
   readonly #tests: TestResult[] = []
   readonly #chores: Step[] = []
   readonly #cleanUpErrors: LockstepError[] = []
+  readonly #waiter: SecretsWaiter
   #clusters: TestClusters
+  #killedSession: KilledSession | null = null
 
   constructor(
     private readonly plan: SelftestPlan,
     private readonly options: SelftestOptions,
   ) {
     this.#io = withInterruptGuard(options.io)
+    this.#waiter = new SecretsWaiter(this.#io, plan.simulated)
     this.#clusters = plan.clusters
   }
 
@@ -58,56 +62,71 @@ export class SelftestRun {
    * @throws {LockstepError} if the utility is missing, or the admin's password can't be read
    */
   async run(): Promise<SelftestResult> {
-    const { hsmTests, secretTests, regions, utility } = this.plan
-    if (hsmTests.length > 0) await this.#testHsms()
-    await this.#runSequentially(
-      secretTests,
-      () => new SecretTestbed(this.options.aws, regions, (ms) => this.#wait(ms)),
-    )
-    return addVerdicts(utility, {
+    const { hsmTests, secretTests, rehearsals, installation } = this.plan
+    // A plan that has only tests of Secrets Manager needs no utility and no admin.
+    const hsms = hsmTests.length > 0 ? await this.#prepareHsms() : null
+    const hsmBlocker =
+      hsms && (await this.#runSequentially(hsmTests, ({ id }) => this.#newHsmTestbed(hsms, id)))
+    const secretBlocker = await this.#runSequentially(secretTests, () => this.#newSecretTestbed())
+    if (hsms) {
+      const newTestbed = ({ id }: Assumption<FamilyTestbed>) =>
+        new FamilyTestbed(this.#newHsmTestbed(hsms, id), this.#newSecretTestbed(), installation)
+      await this.#runSequentially(rehearsals, newTestbed, hsmBlocker ?? secretBlocker)
+      // If the utility can't start, the first test has said so.
+      this.recording.utilityVersion = await hsms.client.readVersion().catch(() => null)
+    }
+    return addVerdicts(installation.utility, {
       tests: this.#tests,
+      killedSession: this.#killedSession,
+      requiredHostConfig: hsms?.client.requiredHostConfig?.() ?? null,
       canceled: this.#io.wasInterrupted,
       cleanUpErrors: this.#cleanUpErrors,
       chores: this.#chores,
     })
   }
 
-  async #testHsms(): Promise<void> {
-    const { plan, recording } = this
+  async #prepareHsms(): Promise<TestbedDependencies> {
+    const { installation } = this.plan
     const clientOptions = {
-      utility: plan.utility,
+      ...installation,
       io: this.#io,
       listedClusters: () => this.#clusters,
-      transcript: recording.transcript,
+      transcript: this.recording.transcript,
     }
     await findProgram(clientOptions)
-    const dependencies: TestbedDependencies = {
+    return {
       client: await openClient(clientOptions),
-      async reloadClient() {
-        this.client = await openClient(clientOptions)
-      },
       isCutOff: async (target) =>
-        (await findUnreachable([target], HSM_PORTS[plan.utility], [])) !== null,
+        (await findUnreachable([target], HSM_PORTS[installation.utility], [])) !== null,
       io: this.#io,
       readAdmin: await this.#readAdminPasswords(),
       readClusters: () => this.#readClusters(),
       askPerson: async (step) => (await this.options.askPerson?.(step)) ?? false,
     }
-    await this.#runSequentially(plan.hsmTests, ({ id }) => {
-      const prefix = `${plan.prefix}${this.#tests.length}_`
-      recording.beginTest({ id, prefix, admin: this.options.admin.name }, this.#clusters)
-      return new HsmTestbed(dependencies, this.#clusters, prefix)
-    })
-    // If the utility can't start, the first test has said so.
-    recording.utilityVersion = await dependencies.client.readVersion().catch(() => null)
   }
 
-  /** Runs tests one after the other, each on a new testbed, and collects their results. */
+  /** Returns the testbed for the test `id`, and begins that test's recording. */
+  #newHsmTestbed(dependencies: TestbedDependencies, id: string): HsmTestbed {
+    const prefix = `${this.plan.prefix}${this.#tests.length}_`
+    this.recording.beginTest({ id, prefix, admin: this.options.admin.name }, this.#clusters)
+    return new HsmTestbed(dependencies, this.#clusters, prefix)
+  }
+
+  #newSecretTestbed(): SecretTestbed {
+    return new SecretTestbed(this.options.aws, this.plan.regions, this.#waiter)
+  }
+
+  /**
+   * Runs tests one after the other, each on a new testbed, and collects their results.
+   * @param earlierBlocker the ID of an earlier test whose error keeps these from running
+   * @returns the ID of the test whose error keeps later ones from running, if any
+   */
   async #runSequentially<T extends Testbed>(
     assumptions: readonly Assumption<T>[],
     createTestbed: (assumption: Assumption<T>) => T,
-  ): Promise<void> {
-    let blockedBy: string | null = null
+    earlierBlocker: string | null = null,
+  ): Promise<string | null> {
+    let blockedBy = earlierBlocker
     for (const assumption of assumptions) {
       const skipped = this.#findReasonToSkip(assumption, blockedBy)
       if (skipped) {
@@ -119,9 +138,11 @@ export class SelftestRun {
       const { testOutcome, cleanUpError } = await runTest(assumption, testbed, this.#io)
       this.#addResult(assumption, testOutcome)
       this.#chores.push(...(testbed.chores ?? []))
+      this.#killedSession ??= judgeKilledSession(testbed.killedSessionMs ?? null, testOutcome)
       if (cleanUpError) this.#cleanUpErrors.push(cleanUpError)
       if (cleanUpError || blocksLaterTests(assumption, testOutcome)) blockedBy = assumption.id
     }
+    return blockedBy
   }
 
   #findReasonToSkip({ manualStep }: Assumption, blockedBy: string | null): TestOutcome | null {
@@ -170,14 +191,6 @@ export class SelftestRun {
     this.#clusters = await aws.uninterrupted(() => findClusters(aws, refs))
     this.recording.addListing(this.#clusters)
     return this.#clusters
-  }
-
-  /** Gives Secrets Manager time to become consistent. The simulator needs none. */
-  async #wait(ms: number): Promise<void> {
-    const io = this.#io
-    const limitMs = this.plan.simulated ? 0 : ms
-    await waitFor({ clock: systemClock, io }, { what: 'Secrets Manager to settle', limitMs })
-    throwIfInterrupted(io.signal)
   }
 }
 

@@ -4,7 +4,14 @@ import { EXIT, type LockstepError } from '../core/errors/errors.js'
 import type { UtilityName } from '../core/model/utility.js'
 import type { Step } from '../core/steps/step.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
-import { type Assumption, type CommandGroup, EVERY_GROUP, type TestOutcome } from './assumption.js'
+import {
+  type Assumption,
+  type CommandGroup,
+  EVERY_GROUP,
+  TestFailure,
+  type TestOutcome,
+} from './assumption.js'
+import type { KilledSession } from './killed-session.js'
 import { assumptionsOf } from './plan.js'
 
 /** An assumption's texts, with the outcome of its test. */
@@ -21,6 +28,10 @@ export interface SelftestResult {
   readonly verdicts: readonly { readonly group: CommandGroup; readonly safety: Safety }[]
   /** The result of each test, except for those that `--only` has left out. */
   readonly tests: readonly TestResult[]
+  /** Null unless the test that kills a session has got far enough to tell. */
+  readonly killedSession: KilledSession | null
+  /** The path of the host's client config if the utility reads no other, and otherwise null. */
+  readonly requiredHostConfig: string | null
   readonly canceled: boolean
   /** The errors of cleaning up. Their remedies name the users, keys or secrets that may be left. */
   readonly cleanUpErrors: readonly LockstepError[]
@@ -38,7 +49,9 @@ export function addVerdicts(
   function safetyOf(group: CommandGroup): Safety {
     const outcomes = assumptionsOf(utility)
       .filter(({ neededBy }) => neededBy.includes(group))
-      .map(({ id }) => run.tests.find((test) => test.id === id)?.outcome)
+      .map(({ id }) => run.tests.find((test) => test.id === id))
+      .filter((test) => !isUnaffected(group, test))
+      .map((test) => test?.outcome)
     if (outcomes.includes('failed')) return 'not safe'
     return outcomes.every((outcome) => outcome === 'passed') ? 'safe' : 'not proven'
   }
@@ -46,6 +59,11 @@ export function addVerdicts(
     (group) => capabilitiesOf(utility).listsKeys || !GROUPS_WITH_KEYS.includes(group),
   ).map((group) => ({ group, safety: safetyOf(group) }))
   return { verdicts, ...run }
+}
+
+function isUnaffected(group: CommandGroup, test: TestResult | undefined): boolean {
+  const error = test?.outcome === 'failed' ? test.error : null
+  return error instanceof TestFailure && error.unaffected.includes(group)
 }
 
 /** Returns 6 if a test or the cleanup has failed, 0 if all tests have passed, and otherwise 3. */

@@ -4,11 +4,8 @@ import type { Switches } from '../../src/simulator/core/switches.js'
 export const FAILS_WITH: Readonly<Record<string, Partial<Switches>>> = {
   'same-password': { acceptsSamePassword: false },
   'failure-count': { loginResetsFailures: false },
-  'logged-in': { errorTexts: 'nonsense' },
-  'server-mode': { listUsersInServerMode: false },
   'partial-login': { cliLoginRefusedByOne: 'success' },
-  'lost-hsm': { cliQuorumsNeedEveryHsm: false },
-  'copy-shares': { cliCopyKeepsShares: false },
+  'lost-hsm': { cliQuorumsNeedEveryHsm: false, cliLostInHsmInfo: 'listed' },
   'copy-twice': { cliCopyKeepsReference: false },
   'token-reuse': { repeatedToken: 'overwrite' },
   'token-race': { repeatedToken: 'overwrite' },

@@ -18,6 +18,7 @@ import {
   type TestbedDependencies,
   type TestClusters,
 } from '../../src/selftest/hsm-testbed.js'
+import { REHEARSALS } from '../../src/selftest/rehearsals.js'
 import type { RecordedTest, SelftestReport } from '../../src/selftest/report.js'
 import { RecordingIo } from '../harness/io.js'
 import { tempFolders } from '../harness/temp-folder.js'
@@ -41,25 +42,28 @@ export async function expectReplay(report: SelftestReport): Promise<void> {
   using recorded = new RecordedUtility()
   const io = withInterruptGuard(new RecordingIo())
   const clientConfig = join(await newFolder(), 'client.cfg')
-  let client = await openClientFor(utility, report.transcript[0]?.listings[0], clientConfig)
+  writeHostConfig(clientConfig, report.transcript[0]?.listings[0])
+  const client = await openClientFor(utility, clientConfig)
 
   expect(report.transcript).not.toEqual([])
   for (const { id, prefix, admin, listings, sessions } of report.transcript) {
-    const { outcome } = report.tests.find((test) => test.id === id) ?? {}
-    if (outcome === 'skipped') continue
+    const [outcome] =
+      Object.entries(report.tests).find(([, ids]) => ids.split(' ').includes(id)) ?? []
+    // A rehearsal also needs Secrets Manager, and its sessions run in no fixed order.
+    if (outcome === 'skipped' || REHEARSALS[utility].some((test) => test.id === id)) continue
     const assumption = HSM_ASSUMPTIONS[utility].find((candidate) => candidate.id === id)
     if (assumption === undefined) throw new Error(`The selftest has no test ${id}.`)
     const unread = [...listings]
     const dependencies: TestbedDependencies = {
       client,
-      async reloadClient() {
-        client = await openClientFor(utility, listings.at(-1), clientConfig)
-        this.client = client
-      },
       isCutOff: async () => true,
       io,
       readAdmin: async () => ({ user: { type: 'CO', name: admin }, password: generatePassword() }),
-      readClusters: async () => withOneAddress(unread.shift() ?? listings.at(-1)),
+      async readClusters() {
+        const listing = unread.shift() ?? listings.at(-1)
+        writeHostConfig(clientConfig, listing)
+        return withOneAddress(listing)
+      },
       askPerson: async () => true,
     }
     recorded.load(sessions)
@@ -75,10 +79,8 @@ export async function expectReplay(report: SelftestReport): Promise<void> {
   }
 }
 
-/**
- * Opens a client on a host whose config lists these clusters, which a CLI without `--config` needs.
- */
-function openClientFor(utility: UtilityName, listing: Listing | undefined, clientConfig: string) {
+/** Writes a client config that lists these clusters, which a CLI without `--config` needs. */
+function writeHostConfig(clientConfig: string, listing: Listing | undefined): void {
   const clusters = listing?.map(({ clusterId, hsms }) => ({
     type: 'hsm1',
     cluster: {
@@ -88,6 +90,9 @@ function openClientFor(utility: UtilityName, listing: Listing | undefined, clien
     },
   }))
   writeFileSync(clientConfig, JSON.stringify({ clusters }))
+}
+
+function openClientFor(utility: UtilityName, clientConfig: string) {
   return openClient({
     utility,
     utilityPath: '/bin/false',

@@ -5,7 +5,7 @@ import { openAws } from '../../src/aws/open-aws.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
 import { HsmTestbed, type TestbedDependencies } from '../../src/selftest/hsm-testbed.js'
 import { findClusters } from '../../src/selftest/plan.js'
-import { SecretTestbed } from '../../src/selftest/secret-testbed.js'
+import { SecretsWaiter, SecretTestbed } from '../../src/selftest/secret-testbed.js'
 import type { Switches } from '../../src/simulator/core/switches.js'
 import type { Moto } from '../harness/moto.js'
 import { ADMIN, ADMIN_PASSWORD, APP, startFleet } from '../hsm/fleet.js'
@@ -41,7 +41,6 @@ export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }
     const dependencies: TestbedDependencies = {
       client,
       io,
-      reloadClient: async () => {},
       isCutOff: async () => true,
       readAdmin: async () => ({ user: ADMIN, password }),
       readClusters: () => findClusters(aws, [a, b]),
@@ -52,7 +51,7 @@ export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }
   const secrets = new SecretTestbed(
     aws,
     [{ region: a.region }, { region: b.region }],
-    async () => {},
+    new SecretsWaiter(io, true),
   )
   return { sim, aws, secrets, openHsmTestbed }
 }

@@ -5,9 +5,17 @@ import { Message } from '../../core/errors/errors.js'
 import { formatCluster } from '../../core/model/cluster.js'
 import { type Step, stepLines } from '../../core/steps/step.js'
 import { formatList, pluralize, shortenList } from '../../core/text/format.js'
+import { programPath } from '../../hsm/client-config/installation.js'
+import { describeRequiredHostConfig } from '../../hsm/cloudhsm-cli/host-config-fallback.js'
 import { COMMAND_GROUPS, UnexpectedResultError } from '../../selftest/assumption.js'
 import type { ManualStep } from '../../selftest/hsm-testbed.js'
-import { assumptionsOf, type SelftestPlan } from '../../selftest/plan.js'
+import { describeKilledSession } from '../../selftest/killed-session.js'
+import {
+  assumptionsOf,
+  countFailedLogins,
+  plannedTests,
+  type SelftestPlan,
+} from '../../selftest/plan.js'
 import { SECRET_PREFIX } from '../../selftest/secret-testbed.js'
 import type { SelftestResult, TestResult } from '../../selftest/verdict.js'
 import {
@@ -26,6 +34,8 @@ import { renderSteps } from './step.js'
 const OUTCOME_TONES = { passed: 'ok', failed: 'failed', inconclusive: 'unknown' } as const
 const SAFETY_TONES = { safe: 'ok', 'not safe': 'failed', 'not proven': 'unknown' } as const
 
+type TestWithError = Extract<TestResult, { error: unknown }>
+
 const AFTER_SIMULATOR = {
   instruction:
     'Repeat this on a disposable cluster, since a simulator proves nothing about real HSMs.',
@@ -33,22 +43,29 @@ const AFTER_SIMULATOR = {
 
 /** Says what the tests will create and delete, and where. */
 export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): Block[] {
-  const { hsmTests, secretTests } = plan
+  const { hsmTests, secretTests, rehearsals, installation, familiesWithOtherUtility } = plan
   const clusters = plan.clusters.map(
     (cluster) => formatCluster(cluster) + (cluster.nameTag ? ` (${cluster.nameTag})` : ''),
   )
-  const regions = plan.regions.map(({ region }) => region)
-  const manualSteps = isUnattended ? [] : hsmTests.flatMap(({ manualStep }) => manualStep ?? [])
+  const scopes = [...plan.regions, ...(rehearsals.length > 0 ? plan.clusters : [])]
+  const regions = [...new Set(scopes.map(({ region }) => region))]
+  const tests = plannedTests(plan)
+  const testsToRun = tests.filter(({ manualStep }) => !isUnattended || !manualStep)
+  const manualSteps = testsToRun.flatMap(({ manualStep }) => manualStep ?? [])
+  const failedLogins = countFailedLogins(plan, testsToRun)
+  const usesHsms = hsmTests.length > 0
   return paragraphs(
-    new Headline(
-      null,
-      `Run ${pluralize(hsmTests.length + secretTests.length, 'test')} of lockstep's assumptions`,
-    ),
+    new Headline(null, `Run ${pluralize(tests.length, 'test')} of lockstep`),
     new Facts(
       ['Identity', (plan.simulated ? 'SIMULATOR, ' : '') + plan.caller],
-      hsmTests.length > 0 && [
+      usesHsms && ['Utility', programPath(installation.utility, installation.utilityPath)],
+      usesHsms && [
         'HSMs',
         `create and delete users, admins and keys named ${plan.prefix}* on ${formatList(clusters)}`,
+      ],
+      failedLogins > 0 && [
+        'Logins',
+        `up to ${pluralize(failedLogins, 'login')} of those users will fail on purpose`,
       ],
       secretTests.length > 0 && [
         'Secrets',
@@ -56,10 +73,14 @@ export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): B
       ],
       manualSteps.length > 0 && ['Your part', `${formatList(manualSteps)}, when a test asks you`],
     ),
-    hsmTests.length > 0 &&
+    usesHsms &&
       warnings(
-        'Use only clusters that you can throw away',
-        ...plan.families.map((name) => `lockstep.yaml has these clusters in the family ${name}`),
+        'Use only clusters that you can throw away, and no clone of production',
+        ...plan.familiesWithClusters.map(
+          (name) => `lockstep.yaml has these clusters in the family ${name}`,
+        ),
+        familiesWithOtherUtility.length > 0 &&
+          `The verdict won't hold for ${shortenList(familiesWithOtherUtility)}, for which lockstep.yaml names another utility`,
       ),
   )
 }
@@ -84,7 +105,12 @@ export function renderSelftest(
   plan: SelftestPlan,
   out: string | undefined,
 ): Block[] {
-  const { tests, verdicts, cleanUpErrors } = result
+  const { tests, verdicts, cleanUpErrors, killedSession, requiredHostConfig } = result
+  const withErrors = tests.filter((test) => 'error' in test)
+  const remedies = withErrors
+    .filter(({ outcome }) => outcome === 'inconclusive')
+    .flatMap(({ error }) => error.remedy ?? [])
+  const lastStep = plan.simulated ? AFTER_SIMULATOR : reportStep(result, out)
   const rows = verdicts.map(({ group, safety }) => [
     COMMAND_GROUPS[group],
     paint(SAFETY_TONES[safety], safety),
@@ -97,17 +123,21 @@ export function renderSelftest(
     headlineOf(result, plan.simulated ? ' on the simulator' : ''),
     new Table(['Commands', 'Verdict'], rows),
     [
-      ...tests.flatMap(explainFailure),
+      ...explainErrors(withErrors),
       ...[...skippedByReason].map(([reason, group]) =>
         problem('unknown', `Skipped ${shortenList(group.map(({ id }) => id))}, because ${reason}.`),
       ),
       ...cleanUpErrors.map(({ text }) => problem('failed', text)),
+      ...warnings(requiredHostConfig !== null && describeRequiredHostConfig(requiredHostConfig)),
     ],
-    tests.length < assumptionsOf(plan.utility).length && '--only left out the other tests.',
+    killedSession !== null && describeKilledSession(killedSession),
+    tests.length < assumptionsOf(plan.installation.utility).length &&
+      '--only left out the other tests.',
     cleanUpErrors.length === 0 && 'No test users, keys or secrets are left.',
     renderSteps(
       ...cleanUpErrors.map(({ remedy }) => remedy),
-      ...(plan.simulated ? [AFTER_SIMULATOR] : [...result.chores, reportStep(result, out)]),
+      ...(plan.simulated ? [] : result.chores),
+      ...(remedies.length > 0 ? remedies : [lastStep]),
     ),
   )
 }
@@ -123,13 +153,20 @@ function headlineOf({ tests, canceled, cleanUpErrors }: SelftestResult, where: s
   return new Headline(passed === tests.length ? 'ok' : 'unknown', text)
 }
 
-function explainFailure(test: TestResult): Block[] {
-  if (!('error' in test)) return []
-  const { id, outcome, otherwise, error } = test
-  if (outcome === 'inconclusive')
-    return [problem('unknown', error.text.withPrefix(`${id} couldn't finish: `), error.remedy)]
-  const reason = error instanceof UnexpectedResultError ? new Message(otherwise) : error.text
-  return [problem('failed', reason.withPrefix(`${id}: `))]
+/** Says why tests have failed or couldn't finish. Tests that have met the same error share a line. */
+function explainErrors(tests: readonly TestWithError[]): Block[] {
+  const groups = groupBy(tests, (test) => `${test.outcome} ${reasonOf(test).headline}`)
+  return [...groups.values()].map((group) => {
+    const [test] = group
+    const ids = shortenList(group.map(({ id }) => id))
+    if (test.outcome === 'failed') return problem('failed', reasonOf(test).withPrefix(`${ids}: `))
+    return problem('unknown', reasonOf(test).withPrefix(`${ids} couldn't finish: `))
+  })
+}
+
+function reasonOf({ outcome, otherwise, error }: TestWithError): Message {
+  const isAssertion = outcome === 'failed' && error instanceof UnexpectedResultError
+  return isAssertion ? new Message(otherwise) : error.text
 }
 
 function reportStep({ tests }: SelftestResult, out: string | undefined): Step | null {

@@ -118,6 +118,16 @@ export function hideFromChildren(source: PasswordSource): PasswordSource {
 }
 
 /**
+ * Returns a source for a password that lockstep has already, as the selftest needs for the commands
+ * that it rehearses. It's a hidden variable from the start, so it never enters the environment.
+ */
+export function toPasswordSource(password: Secret): PasswordSource {
+  const name = `LOCKSTEP_HIDDEN_${hiddenVariables.size}`
+  hiddenVariables.set(name, password.reveal())
+  return { kind: 'env', value: name }
+}
+
+/**
  * Parses `[CLUSTER=]SOURCE`. A path or a command may contain `=` too.
  * @throws {LockstepError} `USAGE`
  */

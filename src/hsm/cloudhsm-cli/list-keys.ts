@@ -5,11 +5,14 @@ import { type CliDialog, queryData } from './commands.js'
 import { anyTextSchema, countSchema, lenientArray } from './fields.js'
 
 /**
- * The command for one page of keys. `--max-items` is 10 by default. It can't be raised without
+ * How many keys one page has. `--max-items` is 10 by default. It can't be raised without
  * limit: the program prints nothing while it reads a page, so a page must fit in the response
  * timeout.
  */
-const KEY_LIST = 'key list --filter attr.token=true --verbose --max-items 200'
+const PAGE_SIZE = 200
+
+/** What a failure says if a page doesn't begin where the previous one has ended. */
+export const KEYS_MOVED = 'keys were created or deleted while "key list" read them'
 
 /** A coverage field, which is `full` if every HSM has the item. If missing, it counts as `full`. */
 const coverageSchema = anyTextSchema.transform((text) => text || 'full')
@@ -73,13 +76,15 @@ export async function listKeys(
   dialog: CliDialog,
   target: Target,
   beforePage?: () => Promise<void>,
+  pageSize = PAGE_SIZE,
 ): Promise<readonly TokenKey[]> {
+  const keyList = `key list --filter attr.token=true --verbose --max-items ${pageSize}`
   const keys: ListedKey[] = []
   const references = new Set<string>()
   for (;;) {
     await beforePage?.()
     const lastKey = keys.pop()
-    const command = lastKey === undefined ? KEY_LIST : `${KEY_LIST} --starting-token ${keys.length}`
+    const command = lastKey === undefined ? keyList : `${keyList} --starting-token ${keys.length}`
     const page = parseOutput(
       pageSchema,
       await queryData(dialog, target, command),
@@ -89,7 +94,7 @@ export async function listKeys(
       lastKey !== undefined &&
       lastKey['key-reference'] !== page.matched_keys[0]?.['key-reference']
     ) {
-      throw dialog.failure('busy', 'keys were created or deleted while "key list" read them')
+      throw dialog.failure('busy', KEYS_MOVED)
     }
     for (const key of page.matched_keys) {
       keys.push(key)

@@ -44,7 +44,7 @@ export class CmuSession implements UtilitySession {
    * @param beforeLogin is awaited before each login, and can prevent it by throwing
    */
   constructor(
-    private readonly dialog: CmuDialog,
+    readonly dialog: CmuDialog,
     readonly servers: CmuServers,
     private readonly shownServerId: (target: Target) => number | null,
     private readonly beforeLogin: (target: Target) => Promise<void>,
