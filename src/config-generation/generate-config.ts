@@ -19,7 +19,9 @@ import type { Step } from '../core/steps/step.js'
 import { shellQuote } from '../core/text/format.js'
 import { chooseAddresses, hostnameOf, isHostname } from '../hsm/client-config/addresses.js'
 import {
+  allowingOneHsm,
   type CliDocument,
+  checksKeyAvailability,
   newCliConfig,
   updatedCliConfig,
 } from '../hsm/client-config/cloudhsm-cli.js'
@@ -44,6 +46,8 @@ interface GenerateOptions {
   readonly base: HostConfig
   /** Whether to also keep the rest of `base`, such as its unrelated clusters. */
   readonly isUpdate: boolean
+  /** Whether the result replaces the host's own config, which lockstep's sessions may have to use. */
+  readonly isForHost?: boolean
   /** All clusters that AWS has listed, including those of other families. */
   readonly listed: readonly Cluster[]
   /** The family's clusters to leave out, because they have no HSMs or are skipped. */
@@ -180,10 +184,21 @@ function mergeForCli(
     isUpdate && oldDocument
       ? updatedCliConfig(members, known, oldDocument)
       : newCliConfig(members, oldDocument)
+  const singleHsmIds = members
+    .filter(
+      ({ hsms, entry }) => options.isForHost && hsms.length === 1 && checksKeyAvailability(entry),
+    )
+    .map(({ clusterId }) => clusterId)
   return {
-    config: { utility: 'cloudhsm-cli', document },
+    config: { utility: 'cloudhsm-cli', document: allowingOneHsm(document, singleHsmIds) },
     servers: serversOf(members),
-    warnings: cliWarnings(document, options),
+    warnings: [
+      ...cliWarnings(document, options),
+      ...singleHsmIds.map(
+        (id) =>
+          `${id} gets disable_key_availability_check, so that CloudHSM CLI can list the keys of its one HSM. Remove that once it has two.`,
+      ),
+    ],
   }
 }
 

@@ -1,5 +1,6 @@
 import { constants, existsSync } from 'node:fs'
 import { copyFile } from 'node:fs/promises'
+import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
 import { type Message, throwIfInterrupted } from '../core/errors/errors.js'
@@ -19,7 +20,7 @@ import {
   readHostConfig,
   requireUtility,
 } from '../hsm/client-config/host-config.js'
-import { chooseUtility, type Installation } from '../hsm/client-config/installation.js'
+import { chooseUtility, configPath, type Installation } from '../hsm/client-config/installation.js'
 import { type GeneratedConfig, generateConfig } from './generate-config.js'
 
 /** The flags of `config generate`. */
@@ -95,7 +96,7 @@ export async function writeConfig(
 /** Chooses the clusters, the utility and the base config, and generates the merged config. */
 async function generateForRequest(
   selection: FamilyContext | ClusterSelector,
-  { base: basePath, utility: requestedUtility, skip = Skip.NOTHING }: ConfigRequest,
+  { out, base: basePath, utility: requestedUtility, skip = Skip.NOTHING }: ConfigRequest,
   existingConfig: HostConfig | null,
 ): Promise<Omit<ConfigResult, 'isNew' | 'diff' | 'changed' | 'backup'>> {
   const configToUpdate = basePath
@@ -115,7 +116,18 @@ async function generateForRequest(
     (await readHostConfig(utility, utility === defaultUtility ? installation : {}))
   requireUtility(base, utility)
 
-  const options = { utility, base, isUpdate: configToUpdate !== null, listed, omitted, skip }
+  // Only the names are compared, because `client-config` isn't read if `--cluster` is given.
+  const isForHost =
+    basename(out ?? basePath ?? '') === basename(configPath(utility, installation.clientConfig))
+  const options = {
+    utility,
+    base,
+    isUpdate: configToUpdate !== null,
+    isForHost,
+    listed,
+    omitted,
+    skip,
+  }
   const generated = await generateConfig(clusters, options)
   const warnings = [
     ...cold.map((cluster) => `${formatCluster(cluster)} has no HSMs, so it isn't in the config.`),

@@ -86,6 +86,7 @@ export async function openClones(
         utility: chooseUtility({}, clusters),
         io,
         listedClusters: () => listed,
+        family: clusters.map(({ clusterId }) => clusterId),
         transcript,
       })
   const host = await readHostConfig(client.utility, family?.settings)

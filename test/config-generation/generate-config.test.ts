@@ -92,14 +92,18 @@ describe('for CloudHSM CLI', () => {
     expect(warnings).toEqual([])
   })
 
-  test('an update drops an omitted member and a replaced HSM, and keeps an unrelated cluster', async () => {
+  test('an update drops a cold member and a replaced HSM, and keeps a skipped or unrelated cluster', async () => {
     const clusters = [
       UNRELATED,
       clusterEntry(a.clusterId, [A2]),
       clusterEntry(undefined, ['10.2.0.99', B3]),
     ]
-    const { config } = await generate([b], { clusters }, { omitted: [a.clusterId] })
-    expect(config.document).toEqual({ clusters: [UNRELATED, clusterEntry(b.clusterId, [B3, B2])] })
+    const omitted = [a.clusterId]
+    const updated = clusterEntry(b.clusterId, [B3, B2])
+    const cold = await generate([b], { clusters }, { omitted, listed: [{ ...a, hsms: [] }, b] })
+    expect(cold.config.document).toEqual({ clusters: [UNRELATED, updated] })
+    const skipped = await generate([b], { clusters }, { omitted, listed: [b] })
+    expect(skipped.config.document).toEqual({ clusters: [UNRELATED, clusters[1], updated] })
   })
 
   test("an update replaces the placeholder of AWS's package, and keeps its settings (pix-proxy-samples)", async () => {

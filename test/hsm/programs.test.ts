@@ -288,24 +288,25 @@ describe('cloudhsm-cli', () => {
   })
 })
 
-test("a CloudHSM CLI without --config works only if the host's config has AWS's addresses", async () => {
+test("without --config, a cluster's entry needs its ID, a current address, and no other cluster's", async () => {
   const { sim, a, b, utilityPath } = await startFleet('cloudhsm-cli', {
     behaviour: { cliConfigOption: false },
   })
   const clientConfig = join(sim.dir, 'cloudhsm-cli.cfg')
-  await writeFile(clientConfig, JSON.stringify({ clusters: [clusterElement(a)] }))
   const client = await clientOf('cloudhsm-cli', { utilityPath, clientConfig })
-  const { signal } = new AbortController()
-  await (await client.open([a], signal)).close()
-  for (const target of [
-    b,
-    { ...a, hsms: a.hsms.slice(1) },
-    { ...a, hsms: [...a.hsms, ...b.hsms] },
-  ]) {
-    expect(await errorOf(client.open([target], signal))).toMatchObject({
-      code: 'CLIENT_CONFIG_UNUSABLE',
-    })
+  async function openWithEntry(entry: typeof a): Promise<void> {
+    await writeFile(clientConfig, JSON.stringify({ clusters: [clusterElement(entry)] }))
+    await (await client.open([a], new AbortController().signal)).close()
   }
+
+  const oneHsm = a.hsms.slice(0, 1)
+  for (const entry of [
+    { ...a, clusterId: b.clusterId },
+    { ...a, hsms: b.hsms },
+    { ...a, hsms: [...oneHsm, ...b.hsms] },
+  ])
+    expect(await errorOf(openWithEntry(entry))).toMatchObject({ code: 'CLIENT_CONFIG_UNUSABLE' })
+  await openWithEntry({ ...a, hsms: oneHsm })
 })
 
 /**

@@ -13,7 +13,7 @@ export const COMMANDS_WITHOUT_PLAN = {
   approve: ['as', 'key'],
   check: ['skip', 'admin-login', 'retry'],
   'clusters list': ['region', 'profile', 'verbose'],
-  'config generate': ['cluster', 'profile', 'utility', 'out'],
+  'config generate': ['cluster', 'profile', 'file', 'skip', 'utility', 'base', 'out'],
   doctor: [],
   init: ['cluster', 'profile', 'user'],
   'password get': ['admin', 'user', 'region', 'generation', 'to'],
@@ -54,7 +54,10 @@ export type CommandWithoutPlan = keyof typeof COMMANDS_WITHOUT_PLAN
 /** The commands that take a family's name. */
 export type FamilyCommandName = Exclude<CommandName, 'approve' | 'clusters list'>
 
-/** Flags by name. A list repeats its flag, and a false or undefined value leaves it out. */
+/**
+ * Flags by name. A list repeats its flag, and a false or undefined value leaves it out. False also
+ * leaves out the run's global flag of that name.
+ */
 export type FlagValues = Readonly<Record<string, string | readonly string[] | boolean | undefined>>
 
 /** The flags that a step may give to the command of this name. */
@@ -72,18 +75,22 @@ const ACCEPTED_GLOBAL_FLAGS: { readonly [Name in CommandName]?: readonly GlobalF
 export class LockstepCommand<Name extends CommandName = CommandName> {
   readonly flags: FlagValues
 
-  /** @param args the words after the command's name, such as the family */
+  /**
+   * @param args the words after the command's name, such as the family
+   * @param shellSuffix what follows the last flag, such as a redirection, quoted for the shell already
+   */
   constructor(
     readonly name: Name,
     flags: FlagsOf<NoInfer<Name>> = {},
     readonly args: readonly string[] = [],
+    readonly shellSuffix?: string,
   ) {
     this.flags = flags
   }
 
   /** Returns a copy with more flags, which replace any of the same name. */
   withFlags(flags: FlagsOf<Name>): LockstepCommand<Name> {
-    return new LockstepCommand(this.name, { ...this.flags, ...flags }, this.args)
+    return new LockstepCommand(this.name, { ...this.flags, ...flags }, this.args, this.shellSuffix)
   }
 }
 
@@ -117,12 +124,14 @@ export function isCommand(value: unknown): value is AnyCommand {
  */
 export function formatCommand(command: AnyCommand, globalFlags: GlobalFlags): string {
   if (command instanceof ExternalCommand) return command.text
-  const { name, args, flags } = command
+  const { name, args, flags, shellSuffix } = command
   const added = Object.entries(globalFlags).filter(
     ([flag]) =>
-      !flags[flag] && (ACCEPTED_GLOBAL_FLAGS[name]?.some((accepted) => accepted === flag) ?? true),
+      flags[flag] === undefined &&
+      (ACCEPTED_GLOBAL_FLAGS[name]?.some((accepted) => accepted === flag) ?? true),
   )
   const words = [...formatFlags(flags), ...formatFlags(Object.fromEntries(added))]
+  if (shellSuffix) words.push(shellSuffix)
   return printable(['lockstep', name, ...args.map(shellQuote), ...words].join(' '))
 }
 

@@ -219,13 +219,14 @@ export class FamilyContext {
   }
 
   async #openClient(utility: UtilityName): Promise<HsmClient> {
-    const { members, utilityPath, clientConfig, responseTimeoutMs } = this.settings
+    const { name, members, utilityPath, clientConfig, responseTimeoutMs } = this.settings
     const open = this.options.services?.openClient ?? openClient
     const client = await open({
       utility,
       io: this.io,
       listedClusters: () => this.seenClusters(),
       family: members.map(({ clusterId }) => clusterId),
+      familyInFile: { name, members },
       utilityPath,
       clientConfig,
       responseTimeoutMs,

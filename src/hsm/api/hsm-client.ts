@@ -63,6 +63,13 @@ export interface ClientOptions extends Installation {
    * this list identifies the clones even if a Region is lost.
    */
   readonly family?: readonly ClusterId[] | undefined
+  /**
+   * The family as lockstep.yaml has it, so that a suggested command can name it. Without this, such
+   * a command names the listed clusters of `family`, or else all listed clusters.
+   */
+  readonly familyInFile?:
+    | { readonly name: string; readonly members: readonly Pick<Cluster, 'clusterId' | 'region'>[] }
+    | undefined
   /** How long to wait for the answer to a command. Each utility has its own default. */
   readonly responseTimeoutMs?: number | undefined
   /** Where to record the dialogs with the utility, for `--transcript`. */

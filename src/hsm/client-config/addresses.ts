@@ -116,7 +116,11 @@ export function isHostname(text: string): boolean {
  * Opens a TCP connection and closes it at once. Returns null on success, or else words to print
  * after the address, such as `refuses connections`.
  */
-function tryConnection(host: string, port: number, signal: AbortSignal): Promise<string | null> {
+export function tryConnection(
+  host: string,
+  port: number,
+  signal?: AbortSignal,
+): Promise<string | null> {
   return new Promise((resolve) => {
     const socket = createConnection({ host, port, signal, timeout: CONNECT_TIMEOUT_MS })
     const end = (fault: string | null) => {

@@ -1,7 +1,7 @@
 // Reads and generates `cloudhsm-cli.cfg`, the client config of CloudHSM CLI.
 
 import * as z from 'zod'
-import { type HsmEndpoint, hasAddress, normalizeAddress } from '../../core/model/cluster.js'
+import { type HsmEndpoint, hasAddress, isCold, normalizeAddress } from '../../core/model/cluster.js'
 import { hostnameOf, isHostname } from './addresses.js'
 import { DEFAULT_CA_FILE, filePathsIn, type LocateFile } from './certificates.js'
 import type { ConfigEntry, KnownClusters, RoutedCluster } from './entries.js'
@@ -74,10 +74,27 @@ export function cliEntries({ clusters }: CliDocument, locate: LocateFile): Confi
  * Source: AWS CloudHSM User Guide, `troubleshoot-key-availability-check`.
  */
 export function cliSessionClusters(clusters: readonly RoutedCluster[]): CliElement[] {
-  return clusters.map(newElement).map(({ type, cluster }) => {
-    const options = { ...cluster.options, disable_key_availability_check: true }
-    return { type, cluster: { ...cluster, options } }
-  })
+  return clusters.map(newElement).map(withoutAvailabilityCheck)
+}
+
+/** Tells whether an entry leaves the key availability check on, which is the default. */
+export function checksKeyAvailability({ settings }: ConfigEntry): boolean {
+  return Object(settings['options']).disable_key_availability_check !== true
+}
+
+/** Returns a copy of a client config in which these clusters have no key availability check. */
+export function allowingOneHsm(document: CliDocument, clusterIds: readonly string[]): CliDocument {
+  const clusters = document.clusters.map((element) =>
+    clusterIds.includes(element.cluster.cluster_id ?? '')
+      ? withoutAvailabilityCheck(element)
+      : element,
+  )
+  return { ...document, clusters }
+}
+
+function withoutAvailabilityCheck(element: CliElement): CliElement {
+  const options = { ...element.cluster.options, disable_key_availability_check: true }
+  return { ...element, cluster: { ...element.cluster, options } }
 }
 
 /**
@@ -91,14 +108,19 @@ export function newCliConfig(clusters: readonly RoutedCluster[], host?: CliDocum
 
 /**
  * Returns a copy of `existing` that lists the current HSMs of these clusters. Unrelated clusters
- * are kept, because other programs may use them.
+ * are kept, because other programs may use them. So are the clusters of a skipped Region, which a
+ * failback will need.
  * @param clusters each one's `entry` must have been read from `existing`
  */
 export function updatedCliConfig(
   clusters: readonly RoutedCluster[],
-  { family }: KnownClusters,
+  { family, listedClusters }: KnownClusters,
   existing: CliDocument,
 ): CliDocument {
+  const cold = listedClusters.filter(
+    (cluster) => family.includes(cluster.clusterId) && isCold(cluster),
+  )
+  const updatedIds = [...clusters, ...cold].map(({ clusterId }) => clusterId)
   const added = new Set(clusters)
   const kept: CliElement[] = []
   for (const [position, element] of existing.clusters.entries()) {
@@ -106,18 +128,18 @@ export function updatedCliConfig(
     if (owner !== undefined) {
       added.delete(owner)
       kept.push(updatedElement(element, owner))
-    } else if (isUnrelated(element, family)) kept.push(element)
+    } else if (isOtherCluster(element, updatedIds)) kept.push(element)
   }
   return { ...existing, clusters: [...kept, ...[...added].map(newElement)] }
 }
 
 /**
- * Tells whether an element describes a cluster outside the family, which an update must keep. An
- * update drops the family's cold or skipped clusters, whose addresses lead nowhere, and the
+ * Tells whether an element describes a cluster that an update isn't for, and must keep. An
+ * update drops the family's cold clusters, whose addresses lead nowhere, and the
  * placeholder of a new installation.
  */
-function isUnrelated({ cluster }: CliElement, family: readonly string[]): boolean {
-  if (cluster.cluster_id !== undefined) return !family.includes(cluster.cluster_id)
+function isOtherCluster({ cluster }: CliElement, updatedIds: readonly string[]): boolean {
+  if (cluster.cluster_id !== undefined) return !updatedIds.includes(cluster.cluster_id)
   return cluster.servers.some(({ hostname }) => isHostname(hostname))
 }
 

@@ -17,7 +17,7 @@ import { SessionFolder } from '../common/session-folder.js'
 import { requireOneWord } from '../pty/safe-input.js'
 import { type CliDialog, findCliPrompt } from './commands.js'
 import { ConnectedHsms, explainConnectFailure } from './connected-hsms.js'
-import { requireMatchingHostConfig } from './host-config-fallback.js'
+import { HostConfigFallback } from './host-config-fallback.js'
 import { extractErrorMessage } from './json-answer.js'
 import { readLoggedErrors, sessionLogging, withoutLog } from './log.js'
 import { type CliProgram, inspectCli, rejectsConfig } from './program.js'
@@ -35,7 +35,7 @@ const CLI_ERROR = /^[ \t]*error:|"error_code"|panicked at/im
 /**
  * The positions on the command line at which `--config` is tried, in order. AWS's help no longer
  * lists that option, but it may still work. If neither position works, the program reads the host's
- * client config instead (see `requireMatchingHostConfig`).
+ * client config instead (see `HostConfigFallback`).
  */
 const CONFIG_POSITIONS = ['after-interactive', 'before-interactive'] as const
 
@@ -60,6 +60,7 @@ const RESTART_PAUSE_MS = 500
 interface StartOptions {
   readonly program: CliProgram
   readonly position: (typeof CONFIG_POSITIONS)[number] | undefined
+  readonly host: HostConfig
   readonly targets: readonly RoutedTarget[]
   readonly signal: AbortSignal
 }
@@ -71,6 +72,7 @@ interface StartOptions {
 export class CliClient implements HsmClient {
   readonly utility = 'cloudhsm-cli'
   readonly responseTimeoutMs: number
+  readonly #fallback: HostConfigFallback
   #program: Promise<CliProgram> | undefined
   #ignoresConfig: Promise<boolean> | undefined
   /** The positions of `--config` that haven't been ruled out yet. */
@@ -81,6 +83,7 @@ export class CliClient implements HsmClient {
     private readonly host: HostConfig,
   ) {
     this.responseTimeoutMs = options.responseTimeoutMs ?? RESPONSE_TIMEOUT_MS
+    this.#fallback = new HostConfigFallback(options)
   }
 
   /** Returns the version that `--version` prints, or null. The program is asked only once. */
@@ -110,10 +113,11 @@ export class CliClient implements HsmClient {
     const [position] = this.#configPositions
     // Without `--config`, the program reads the host's file as it is now, and so must the check.
     const host = position === undefined ? await readHostConfig(this.utility, options) : this.host
-    if (position === undefined) requireMatchingHostConfig(host, targets)
+    if (position === undefined) await this.#fallback.requireEntries(host, targets)
     const start = {
       program,
       position,
+      host,
       targets: await routeTargets(targets, host, options),
       signal,
     }
@@ -131,8 +135,10 @@ export class CliClient implements HsmClient {
       const wasQuick =
         performance.now() - startedAt < Math.min(SILENT_AFTER_MS, this.responseTimeoutMs)
       const isRetryable = error instanceof HsmFailure && TRANSIENT_FAILURES.includes(error.kind)
-      if (restarts === 0 || !wasQuick || !isRetryable)
-        throw explainFailedStart(error, start.targets, options)
+      if (restarts === 0 || !wasQuick || !isRetryable) {
+        const failure = explainFailedStart(error, start.targets, options)
+        throw position === undefined ? this.#fallback.explainStart(failure, host, targets) : failure
+      }
       await systemClock.wait(RESTART_PAUSE_MS * (1 + Math.random()), signal)
       return this.open(targets, signal, restarts - 1)
     }
@@ -162,7 +168,11 @@ export class CliClient implements HsmClient {
           throw dialog.failure('not-understood', 'cloudhsm-cli ignores --config')
         }
       }
-      return new CliSession(dialog, connectedHsms, start.program)
+      return new CliSession(dialog, connectedHsms, start.program, (error, target) =>
+        start.position === undefined
+          ? this.#fallback.explainKeyList(error, start.host, target)
+          : error,
+      )
     } catch (error) {
       await dialog.close()
       throw error

@@ -1,9 +1,29 @@
-import { LockstepError, Message } from '../../core/errors/errors.js'
-import { formatCluster, hasAddress } from '../../core/model/cluster.js'
+// If CloudHSM CLI doesn't take `--config`, it reads only the host's client config, which lockstep
+// doesn't change by itself. This file decides whether that config will do.
+
+import { getOrCreate } from '../../core/collections.js'
+import { type Detail, LockstepError, Message } from '../../core/errors/errors.js'
+import { formatCluster, hasAddress, otherClustersAt } from '../../core/model/cluster.js'
 import { mayReplace } from '../../core/os/files.js'
-import { LockstepCommand } from '../../core/steps/command.js'
+import { type ClientOptions, HsmFailure, type HsmFailureKind } from '../api/hsm-client.js'
 import type { Target } from '../api/target.js'
+import { tryConnection } from '../client-config/addresses.js'
+import { checksKeyAvailability } from '../client-config/cloudhsm-cli.js'
+import type { ConfigEntry } from '../client-config/entries.js'
 import type { HostConfig } from '../client-config/host-config.js'
+import { HSM_PORTS } from '../client-config/installation.js'
+import { rewriteStep } from './rewrite-step.js'
+
+/**
+ * How a start fails if the program doesn't find the HSMs that its config lacks, or gives up at an
+ * address that no longer answers. With each, the required HSMs' ports accept connections.
+ */
+const OUTDATED_CONFIG_FAILURES: readonly HsmFailureKind[] = [
+  'not-responding',
+  'disconnected',
+  'turned-away',
+  'not-understood',
+]
 
 /**
  * Returns the warning that this host's client config will have to be rewritten, and whether that
@@ -19,44 +39,100 @@ export function describeRequiredHostConfig(path: string): Message {
 }
 
 /**
- * Checks that the host's client config lists each target's cluster with exactly the addresses that
- * AWS lists. This is needed if CloudHSM CLI doesn't take `--config`, and so reads only that file.
- * Other clusters in the file don't matter, because every command names its cluster.
- *
- * We can't add options to that file. To list the keys of a cluster with a single HSM, it must
- * already have `disable_key_availability_check`.
- * @throws {LockstepError} `CLIENT_CONFIG_UNUSABLE`
+ * Judges the host's client config for one client's sessions. Its errors are all
+ * `CLIENT_CONFIG_UNUSABLE`, with the command that rewrites the file.
  */
-export function requireMatchingHostConfig(
-  { path, entries }: HostConfig,
-  targets: readonly Target[],
-): void {
-  for (const target of targets) {
-    const entry = entries.find(({ clusterId }) => clusterId === target.clusterId)
-    if (entry && listsExactly(entry.hostnames, target)) continue
-    throw new LockstepError(
-      'CLIENT_CONFIG_UNUSABLE',
-      new Message(
-        `the host's client config doesn't match ${formatCluster(target)}`,
-        `CloudHSM CLI rejected or ignored --config, so it only reads ${path}. That file must list this cluster's ID and exactly its HSMs.`,
-      ),
-      {
-        instruction:
-          'If the updated file lists several clusters, your other scripts that run CloudHSM CLI must pass --cluster-id. To update the file:',
-        command: new LockstepCommand('config generate', { utility: 'cloudhsm-cli', out: path }),
-      },
+export class HostConfigFallback {
+  /** The result of `tryConnection` for each address. It's kept, since a dead address takes seconds. */
+  readonly #connections = new Map<string, Promise<string | null>>()
+
+  constructor(private readonly options: ClientOptions) {}
+
+  /**
+   * Checks that each target has an entry with its cluster's ID, a current address, and no address of
+   * another cluster. One address is enough, because the program finds the other HSMs through it, and
+   * `ConnectedHsms` counts them. Other entries don't matter, because every command names its cluster.
+   * @throws {LockstepError}
+   */
+  async requireEntries(host: HostConfig, targets: readonly Target[]): Promise<void> {
+    for (const target of targets) {
+      const hostnames = hostnamesOf(host, target)
+      const others = hostnames.filter((hostname) => !isAddressOf(target, hostname))
+      if (others.length === hostnames.length)
+        throw this.#error(host, target, "It needs this cluster's ID and a current address.")
+      const foreign = await this.#findForeignAddress(target, others)
+      if (foreign !== undefined)
+        throw this.#error(host, target, `Its address ${foreign} may lead to another cluster.`)
+    }
+  }
+
+  /** Returns the error for a failed start, which blames the file if a target's entry is outdated. */
+  explainStart(error: unknown, host: HostConfig, targets: readonly Target[]): unknown {
+    if (!(error instanceof HsmFailure) || !OUTDATED_CONFIG_FAILURES.includes(error.kind))
+      return error
+    const outdated = targets.find((target) => !listsExactly(hostnamesOf(host, target), target))
+    return outdated ? this.#error(host, outdated, ...error.text.details) : error
+  }
+
+  /**
+   * Returns the error for a failed `key list`, which blames the file if that doesn't allow a single
+   * HSM. This isn't required in advance, since logins and password changes work without it.
+   */
+  explainKeyList(error: unknown, host: HostConfig, target: Target): unknown {
+    if (!(error instanceof HsmFailure) || error.kind !== 'not-understood') return error
+    if (target.hsms.length > 1 || !entriesOf(host, target).some(checksKeyAvailability)) return error
+    const reason = 'To list the keys of a single HSM, it needs disable_key_availability_check.'
+    return this.#error(host, target, reason)
+  }
+
+  /**
+   * Returns an address that may belong to another cluster, whose HSM could be counted in place of
+   * one of the target's. This run may not have listed that cluster, so an unknown address passes
+   * only if nothing answers there, as with an HSM that AWS has replaced.
+   */
+  async #findForeignAddress(
+    { clusterId }: Target,
+    hostnames: readonly string[],
+  ): Promise<string | undefined> {
+    const listed = this.options.listedClusters()
+    const cluster = listed.find((candidate) => candidate.clusterId === clusterId)
+    const answering: string[] = []
+    for (const hostname of hostnames) {
+      if (otherClustersAt(hostname, clusterId, listed).length > 0) return hostname
+      if (cluster?.hsms.some((hsm) => hasAddress(hsm, hostname))) continue
+      const connect = () => tryConnection(hostname, HSM_PORTS['cloudhsm-cli'])
+      const fault = await getOrCreate(this.#connections, hostname, connect)
+      if (fault === null) answering.push(hostname)
+    }
+    // An HSM that AWS is deleting may still answer. Its address isn't known, so it's only counted.
+    return answering.length > (cluster?.leavingHsmIds?.length ?? 0) ? answering[0] : undefined
+  }
+
+  #error(host: HostConfig, target: Target, ...details: readonly Detail[]): LockstepError {
+    const message = new Message(
+      `the host's client config doesn't match ${formatCluster(target)}`,
+      "CloudHSM CLI doesn't take --config, so it reads only that file.",
+      ...details,
     )
+    const remedy = rewriteStep(host, target, this.options)
+    return new LockstepError('CLIENT_CONFIG_UNUSABLE', message, remedy)
   }
 }
 
-/**
- * Tells whether `hostnames` has every HSM of a target, and at most one more for each ignored HSM.
- */
-function listsExactly(hostnames: readonly string[], { hsms, ignored }: Target): boolean {
-  const hasAll = hsms.every((hsm) => hostnames.some((hostname) => hasAddress(hsm, hostname)))
-  const extraHostnames = hostnames.filter(
-    (hostname) => !hsms.some((hsm) => hasAddress(hsm, hostname)),
-  )
-  // The addresses of ignored HSMs aren't known here, so they are only counted.
-  return hasAll && extraHostnames.length <= ignored.length
+function entriesOf({ entries }: HostConfig, target: Target): ConfigEntry[] {
+  return entries.filter(({ clusterId }) => clusterId === target.clusterId)
+}
+
+function hostnamesOf(host: HostConfig, target: Target): string[] {
+  return entriesOf(host, target).flatMap(({ hostnames }) => hostnames)
+}
+
+function isAddressOf({ hsms }: Target, hostname: string): boolean {
+  return hsms.some((hsm) => hasAddress(hsm, hostname))
+}
+
+/** Tells whether `hostnames` has every HSM of a target, and nothing else. */
+function listsExactly(hostnames: readonly string[], target: Target): boolean {
+  const hasAll = target.hsms.every((hsm) => hostnames.some((name) => hasAddress(hsm, name)))
+  return hasAll && hostnames.every((hostname) => isAddressOf(target, hostname))
 }

@@ -51,7 +51,10 @@ interface CliCommand extends Omit<DialogCommand<CliPrompt>, 'ends'> {
  */
 export class CliSession implements UtilitySession {
   readonly keys: KeyCommands = {
-    list: (target, beforePage) => this.#listKeys(target, beforePage),
+    list: (target, beforePage) =>
+      this.#listKeys(target, beforePage).catch((error) => {
+        throw this.explainKeyList(error, target)
+      }),
     replicate: (from, to, key, options) =>
       this.#sendForKey([to, from], `key replicate ${keyFlag(key)} ${copyFlags(from, to)}`, options),
     share: (target, key, user, options) => {
@@ -66,6 +69,8 @@ export class CliSession implements UtilitySession {
     readonly dialog: CliDialog,
     private readonly connectedHsms: ConnectedHsms,
     private readonly program: CliProgram,
+    /** Returns the error to throw for a failed `key list`, which the client config may explain. */
+    private readonly explainKeyList: (error: unknown, target: Target) => unknown,
   ) {
     this.#folder = dialog.options.folder
   }
