@@ -91,6 +91,7 @@ describe('config generate', () => {
     const result = await writeConfig(family(), { base, skip: skipping('us-east-1') })
     expect(result.config.document).toMatchObject({
       clusters: [
+        { cluster: { cluster_id: 'cluster-aaaaaaaaaaa' } },
         {
           cluster: {
             cluster_id: 'cluster-bbbbbbbbbbb',
