@@ -93,3 +93,25 @@ test('in a terminal too, SIGTERM ends the programs of before-change before appli
   expect(await ended).toBe(4)
   expect(await workspace.read('hooks.txt')).toBe('start\n')
 })
+
+test.each([
+  'cloudhsm-cli',
+  'cmu',
+] as const)('a rotation waits for a session that outlasts before-change, although %s refuses in unknown words', async (utility) => {
+  await using workspace = await Workspace.open(
+    utility,
+    { 'before-change': 'true', 'after-change': 'true' },
+    { errorTexts: 'nonsense' },
+  )
+  const { fleet } = workspace
+  const session = ['logged-in', '--region', 'us-east-1', '--user', 'CU:app_crypto'] as const
+  await fleet.fault(...session)
+  const rotation = runOnFleet(workspace.host(), `rotate:start ${TO_NEW}`)
+  await new Promise<void>((resolve) => workspace.duringFirstWrite(resolve))
+  await fleet.fault(...session, '--off')
+
+  const { exitCode, stderr } = await rotation
+  expect(exitCode).toBe(0)
+  expect(stderr).toContain('to accept the change')
+  expect((await workspace.passwords()).hsms).toEqual(['new', 'new'])
+})

@@ -17,7 +17,7 @@ export function randomLayout(random: Random): Layout {
   // Admins, signers and jobs each make a scenario about twice as long, so most scenarios have none.
   const secondAdmin = random.chance(0.15) && random.pick([true, true, 'existing'])
   const regions = [...new Set([US, ...otherRegions])]
-  return {
+  const layout: Layout = {
     utility,
     alternate,
     clusters: [
@@ -54,6 +54,9 @@ export function randomLayout(random: Random): Layout {
       cliLoginRefusedByOne: utility !== 'cmu' && random.chance(0.15) ? 'success' : 'failure',
     },
   }
+  // If a family waits for a logout, its HSMs keep the applications' logins for most of that time.
+  const killedSessionMs = layout.settings?.waitForLogoutMs ? 8_000 : 0
+  return { ...layout, switches: { ...layout.switches, killedSessionMs } }
 }
 
 /** Returns the users, and the key that every cluster begins with, if any. */
