@@ -1,0 +1,74 @@
+// Compares the selftest's verdict with what the real commands do on the same simulator. A row must
+// be "safe" if, and only if, none of its scenes shows any harm. With EVERY_SCENE=1, each
+// variant plays all scenes, and not only those of its topics.
+import { afterAll, expect, test } from '@jest/globals'
+import { SWITCHES, type Switches } from '../../src/simulator/core/switches.js'
+import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import type { Platform } from './verdict/deployment.js'
+import { playScene, playSelftest, type Scene } from './verdict/play.js'
+import { EVERY_TOPIC, ORDINARY_USE } from './verdict/scenes.js'
+import { HARMFUL, HARMLESS, NOT_MET } from './verdict/variants.js'
+
+const VARIANTS = [...HARMLESS, ...HARMFUL]
+
+/** How often to look for harm that shows only if a login happens to begin on a certain HSM. */
+const RANDOM_ROUNDS = 50
+
+afterAll(runUtilitiesInProcess())
+
+test('every value of every switch has a variant, unless no command can meet it', () => {
+  const forgotten = (Object.keys(SWITCHES) as (keyof Switches)[]).filter((name) => {
+    const values = new Set(VARIANTS.map(({ switches }) => SWITCHES[name].parse(switches[name])))
+    const type = SWITCHES[name].unwrap()
+    return values.size < ('options' in type ? type.options.length : 2)
+  })
+  expect(forgotten).toEqual(Object.keys(NOT_MET))
+})
+
+for (const variant of VARIANTS) {
+  const { name, utilities, switches, topics } = variant
+  const scenes = [ORDINARY_USE, ...(process.env['EVERY_SCENE'] ? EVERY_TOPIC : topics)].flat()
+
+  test.each([...utilities])(`the verdict is true for %s with ${name}`, async (utility) => {
+    const platform = { utility, switches }
+    const { verdicts, tests } = await playSelftest(platform)
+    const mismatches = []
+    for (const { group, safety } of verdicts) {
+      const isRandom =
+        safety === 'not safe' &&
+        switches.cliWrongPasswordCounts === 'one-hsm' &&
+        HARMFUL.includes(variant)
+      const ownScenes = scenes.filter(
+        (scene) => scene.group === group && (scene.utility ?? utility) === utility,
+      )
+      const harm = await findHarm(ownScenes, platform, isRandom ? RANDOM_ROUNDS : 1)
+      if ((safety === 'safe') !== (harm === null))
+        mismatches.push(`${group} is "${safety}", but ${harm ?? 'no scene shows harm'}`)
+    }
+    if (mismatches.length > 0) {
+      const notPassed = tests.filter(
+        ({ outcome }) => outcome === 'failed' || outcome === 'inconclusive',
+      )
+      throw new Error(
+        [...mismatches, ...notPassed.map((result) => JSON.stringify(result))].join('\n'),
+      )
+    }
+    expect(verdicts).toHaveLength(utility === 'cmu' ? 5 : 7)
+    expect(verdicts.every(({ safety }) => safety === 'safe')).toBe(HARMLESS.includes(variant))
+  })
+}
+
+/** Plays scenes until one shows harm, and describes that, or returns null. */
+async function findHarm(
+  scenes: readonly Scene[],
+  platform: Platform,
+  rounds: number,
+): Promise<string | null> {
+  for (let round = 0; round < rounds; round++) {
+    for (const scene of scenes) {
+      const harm = await playScene(scene, platform)
+      if (harm !== null) return harm
+    }
+  }
+  return null
+}
