@@ -1,6 +1,7 @@
-// Compares the selftest's verdict with what the real commands do on the same simulator. A row must
-// be "safe" if, and only if, none of its scenes shows any harm. With EVERY_SCENE=1, each
-// variant plays all scenes, and not only those of its topics.
+// Compares the selftest's verdict with what the real commands do on the same simulator. No scene of
+// a "safe" row may show harm, and one of each "not safe" row must. A row may be "not proven" only
+// in a variant that harms some command. With EVERY_SCENE=1, each variant plays all scenes, and not
+// only those of its topics.
 import { afterAll, expect, test } from '@jest/globals'
 import { SWITCHES, type Switches } from '../../src/simulator/core/switches.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
@@ -33,6 +34,7 @@ for (const variant of VARIANTS) {
     const platform = { utility, switches }
     const { verdicts, tests } = await playSelftest(platform)
     const mismatches = []
+    let isHarmful = false
     for (const { group, safety } of verdicts) {
       const isRandom =
         safety === 'not safe' &&
@@ -42,7 +44,8 @@ for (const variant of VARIANTS) {
         (scene) => scene.group === group && (scene.utility ?? utility) === utility,
       )
       const harm = await findHarm(ownScenes, platform, isRandom ? RANDOM_ROUNDS : 1)
-      if ((safety === 'safe') !== (harm === null))
+      isHarmful ||= harm !== null
+      if (safety === (harm === null ? 'not safe' : 'safe'))
         mismatches.push(`${group} is "${safety}", but ${harm ?? 'no scene shows harm'}`)
     }
     if (mismatches.length > 0) {
@@ -54,7 +57,8 @@ for (const variant of VARIANTS) {
       )
     }
     expect(verdicts).toHaveLength(utility === 'cmu' ? 5 : 7)
-    expect(verdicts.every(({ safety }) => safety === 'safe')).toBe(HARMLESS.includes(variant))
+    expect(isHarmful).toBe(HARMFUL.includes(variant))
+    if (!isHarmful) expect(verdicts.filter(({ safety }) => safety !== 'safe')).toEqual([])
   })
 }
 

@@ -31,6 +31,15 @@ export const ORDINARY_USE: readonly Scene[] = [
 /** Scenes in which an HSM refuses a password, or has locked a user. */
 export const REFUSED_LOGINS: readonly Scene[] = [
   ...forGroups(
+    ['alternate', 'set'],
+    'one HSM confirms the write, but refuses the new password',
+    async (deployment, { line }) => {
+      for (const user of ['CU:app2', 'CU:batch'])
+        await deployment.fault(`refuse-login --user ${user} ${ON_ONE_HSM}`)
+      assert.ok((await deployment.run(line)).exitCode !== 0, 'it reports success')
+    },
+  ),
+  ...forGroups(
     EVERY_GROUP,
     'one HSM refuses its login',
     async (deployment, { line, user, assertDone }) => {
@@ -40,8 +49,12 @@ export const REFUSED_LOGINS: readonly Scene[] = [
     },
   ),
   ...forGroups(['verify'], 'the password is wrong', async (deployment) => {
-    const { exitCode } = await deployment.run('users:verify --user batch --password env:OTHER')
-    assert.ok(exitCode === 6, "the refusal isn't reported")
+    const { exitCode, stdout } = await deployment.run(
+      'users:verify --user batch --password env:OTHER',
+    )
+    // If the HSM's words are unknown, it's enough to say that the login has failed.
+    const isQuoted = exitCode === 3 && stdout.includes('the login of batch failed')
+    assert.ok(exitCode === 6 || isQuoted, "the refusal isn't reported")
   }),
   ...forGroups(
     ['check', 'verify'],
