@@ -54,7 +54,7 @@ export interface Assumption<T = never> {
    * convenient.
    */
   readonly neededBy: readonly CommandGroup[]
-  /** Whether the later tests of its kind, and all rehearsals, run only if this one has passed. */
+  /** Whether the later tests of its kind, and all rehearsals, are skipped if this one has an error. */
   readonly isPrerequisite?: true
   /** What a person has to do during the test, such as `add an HSM`. */
   readonly manualStep?: string

@@ -51,9 +51,9 @@ export async function rehearse(
   command: Promise<RehearsedResult | RehearsedResult[]>,
 ): Promise<void> {
   const results = await catchExpected(command)
-  if (results instanceof LockstepError) throw toTestError(results.code, results.text)
+  if (results instanceof LockstepError) throw toTestError(results)
   for (const { outcome = 'done', error, findings = [] } of [results].flat()) {
-    if (error) throw toTestError(error.code, error.text)
+    if (error) throw toTestError(error)
     requireNoProblem(findings)
     // Without an error or a problem, `partial` can come only from the ignored findings.
     assert.ok(outcome === 'done' || outcome === 'partial', `The command has ended as ${outcome}.`)
@@ -73,13 +73,18 @@ export async function assertCheckFinds(
 
 /**
  * Returns the error that ends a rehearsal whose command has failed. That is a `TestFailure`, which
- * fails the test, unless the circumstances are to blame. It has no remedy, since the command's own
- * would name a family that is gone when the test ends.
+ * fails the test, unless the circumstances are to blame. Only a remedy for the client config is kept,
+ * since the others may name a family that is gone when the test ends.
  */
-export function toTestError(code: Finding['code'], message: Message): LockstepError {
+export function toTestError({
+  code,
+  text,
+  remedy,
+}: Pick<Finding, 'code' | 'remedy'> & { text: Message }): LockstepError {
+  if (code === 'CLIENT_CONFIG_UNUSABLE') return new LockstepError(code, text, remedy)
   const errorCode = code in ERROR_CODES ? (code as ErrorCode) : 'UTILITY_FAILED'
-  if (CIRCUMSTANTIAL_CODES.includes(code)) return new LockstepError(errorCode, message)
-  return new TestFailure(errorCode, message)
+  if (CIRCUMSTANTIAL_CODES.includes(code)) return new LockstepError(errorCode, text)
+  return new TestFailure(errorCode, text)
 }
 
 function requireNoProblem(findings: readonly Finding[]): void {
@@ -88,5 +93,5 @@ function requireNoProblem(findings: readonly Finding[]): void {
   )
   // A lost connection, for example, may have caused the other findings.
   const cause = problems.find(({ code }) => CIRCUMSTANTIAL_CODES.includes(code)) ?? problems[0]
-  if (cause) throw toTestError(cause.code, cause.message)
+  if (cause) throw toTestError({ ...cause, text: cause.message })
 }

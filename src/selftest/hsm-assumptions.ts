@@ -136,13 +136,35 @@ const COMMON_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
   },
 ]
 
+const CMU_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
+  {
+    id: 'server-mode',
+    claim: 'listUsers works in server mode',
+    basis: 'assumed: listUsers names no restriction',
+    otherwise: "lockstep can't use one session for several HSMs.",
+    // `users verify` gives each HSM its own session.
+    neededBy: ['check', 'change', 'set', 'sync'],
+    // A rehearsal would take this failure for a lost connection.
+    isPrerequisite: true,
+    async test(testbed) {
+      const [, second] = testbed.targets
+      if (second === undefined) throw new SkipTestError('there is only one HSM')
+      const list = async () => (await testbed.open([testbed.target, second])).listUsers(second)
+      // An empty answer looks like a dropped connection, so only a second one counts.
+      const users = await catchExpected(list().catch(list))
+      // If the HSM doesn't answer in global mode either, this throws, and the question stays open.
+      assert.deepEqual(users, await (await testbed.open([second])).listUsers(second))
+    },
+  },
+]
+
 const CLOUDHSM_CLI_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
   {
     id: 'partial-login',
     claim: 'A login fails if one HSM of the cluster refuses it',
     basis: 'assumed: login says only that it reaches all HSMs',
     otherwise: 'lockstep can say that a password works although one HSM refuses it.',
-    neededBy: ['check', 'change', 'alternate', 'verify'],
+    neededBy: ['check', 'change', 'alternate', 'verify', 'set'],
     manualStep: 'add an HSM',
     failedLogins: () => 4 * SPLIT_USERS,
     async test(testbed) {
@@ -152,9 +174,10 @@ const CLOUDHSM_CLI_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
         // More tries would lock the user, and hide a success.
         for (const credential of [old, next, old, next])
           assert.equal(await testbed.acceptsLogin(session, credential), false)
-        // Those refusals prove something only if the same login works once the HSMs agree.
-        requireDone(await admin.setPassword(testbed.target, old.user, old.password, SEND))
-        await logInToTestbed(session, testbed.target, old)
+        // Those refusals prove something only if a login works once the HSMs agree.
+        const repaired = withOtherPassword(old)
+        requireDone(await admin.setPassword(testbed.target, old.user, repaired.password, SEND))
+        await logInToTestbed(session, testbed.target, repaired)
         await session.logout()
       }
     },
@@ -206,7 +229,7 @@ const CLOUDHSM_CLI_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
  */
 export const HSM_ASSUMPTIONS: Readonly<Record<UtilityName, readonly Assumption<HsmTestbed>[]>> = {
   'cloudhsm-cli': [...COMMON_ASSUMPTIONS, ...KEY_ASSUMPTIONS, ...CLOUDHSM_CLI_ASSUMPTIONS],
-  cmu: COMMON_ASSUMPTIONS,
+  cmu: [...COMMON_ASSUMPTIONS, ...CMU_ASSUMPTIONS],
 }
 
 /** Returns how many failed logins lock a user on the first target, even if only one HSM counts each. */
@@ -237,9 +260,13 @@ async function assertLoginWithout(testbed: HsmTestbed, hsmId: HsmId): Promise<vo
     await session.listUsers(target)
     await logInToTestbed(session, target, admin)
   } catch (error) {
-    // If one of the other HSMs is unreachable or busy too, the question stays open.
-    const isBadLuck = error instanceof HsmFailure && ['unreachable', 'busy'].includes(error.kind)
-    if (!(error instanceof LockstepError) || isBadLuck) throw error
+    if (!(error instanceof LockstepError)) throw error
+    // The question stays open if another HSM has trouble too, or the host's config is outdated.
+    const isInconclusive =
+      error instanceof HsmFailure
+        ? ['unreachable', 'busy'].includes(error.kind)
+        : error.code === 'CLIENT_CONFIG_UNUSABLE'
+    if (isInconclusive) throw error
     const message = new Message("--skip can't leave out an HSM that is down", ...error.text.lines)
     // `users sync` has no `--skip`.
     throw new TestFailure(error.code, message, ['sync'])

@@ -7,7 +7,7 @@ import {
   throwIfInterrupted,
 } from '../core/errors/errors.js'
 import { systemClock } from '../core/io/clock.js'
-import type { Io } from '../core/io/io.js'
+import type { GuardedIo } from '../core/io/interrupt-guard.js'
 import { waitFor } from '../core/io/wait.js'
 import type { Cluster } from '../core/model/cluster.js'
 import { inactiveHsmError, inactiveHsms } from '../core/model/cluster-health.js'
@@ -15,14 +15,15 @@ import { findUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import { type Credential, generatePassword } from '../core/model/password.js'
 import { Skip } from '../core/model/skip.js'
 import type { Step } from '../core/steps/step.js'
-import { formatList } from '../core/text/format.js'
+import { formatList, nonBlankLines } from '../core/text/format.js'
 import type { HsmClient, HsmSession, UtilityResult, UtilitySession } from '../hsm/api/hsm-client.js'
 import { activeTargets, formatTarget, type Target } from '../hsm/api/target.js'
-import { queryData } from '../hsm/cloudhsm-cli/commands.js'
+import { queryData, runQuery } from '../hsm/cloudhsm-cli/commands.js'
 import { toCliUser } from '../hsm/cloudhsm-cli/list-users.js'
 import type { CliSession } from '../hsm/cloudhsm-cli/session.js'
 import { CmuSession } from '../hsm/cmu/session.js'
 import { isBusyResult } from '../hsm/common/busy.js'
+import type { Dialog } from '../hsm/common/dialog.js'
 import { describeMissingOrLocked } from '../hsm/users/listed-users.js'
 import { SkipTestError, type Testbed } from './assumption.js'
 
@@ -52,7 +53,7 @@ export interface TestbedDependencies {
   readonly client: HsmClient<UtilitySession>
   /** Tells whether an HSM of the target accepts no connections from this host. */
   isCutOff(target: Target): Promise<boolean>
-  readonly io: Io
+  readonly io: GuardedIo
   /** Returns the admin of a cluster, with its password. */
   readAdmin(cluster: Pick<Cluster, 'clusterId'>): Promise<Credential>
   /** Returns the clusters as AWS lists them now. */
@@ -66,7 +67,7 @@ export interface TestbedDependencies {
  */
 export class HsmTestbed implements Testbed {
   readonly chores: Step[] = []
-  /** When `kill` was called, in milliseconds since 1970. */
+  /** When a utility of this test was killed, in milliseconds since 1970. */
   killedAt: number | null = null
   readonly #sessions: HsmSession[] = []
   readonly #deferred: (() => Promise<void>)[] = []
@@ -236,7 +237,7 @@ export class HsmTestbed implements Testbed {
 
   /** Kills a session's utility with SIGKILL, so that it can't log out. */
   async kill(session: HsmSession): Promise<void> {
-    await (session as CliSession | CmuSession).dialog.driver.close(null, 0)
+    await dialogOf(session).driver.close(null, 0)
     this.killedAt = systemClock.now()
   }
 
@@ -272,6 +273,8 @@ export class HsmTestbed implements Testbed {
   async cleanUp(cause?: LockstepError): Promise<void> {
     // A test creates a user before anything else.
     if (this.#userNames.length === 0) return this.#closeSessions()
+    // A signal kills a utility that is in the middle of a command.
+    if (this.dependencies.io.wasInterrupted) this.killedAt ??= systemClock.now()
     // If AWS doesn't answer, its earlier list will do.
     await catchExpected(this.reset())
     const problems: Error[] = []
@@ -303,43 +306,60 @@ export class HsmTestbed implements Testbed {
   }
 
   /**
-   * Tries a part of the cleanup twice, and then for as long as a killed session may keep its user
-   * from being deleted. Returns the last error, or null for success.
+   * Tries a part of the cleanup twice. If the HSMs refuse it, and may still have a killed session of
+   * the user, it goes on trying for as long as that may last.
+   * @returns the last error, or null for success
    */
   async #tryRepeatedly(work: () => Promise<void>): Promise<Error | null> {
-    let lastError: Error | null = null
-    const succeeds = async () => {
-      lastError = await work().then(
-        () => null,
-        (error) => error,
-      )
-      // A user who is logged in can't be deleted, so each try ends its sessions.
-      await this.#closeSessions()
-      return lastError === null
-    }
-    if ((await succeeds()) || (await succeeds()) || this.killedAt === null) return lastError
+    let error = await this.#tryOnce(work)
+    error &&= await this.#tryOnce(work)
+    if (this.killedAt === null || !(error instanceof DeletionRefusedError)) return error
     await waitFor(
       { clock: systemClock, io: this.dependencies.io },
       {
-        what: 'the HSMs to delete the user of the killed session',
+        what: 'the HSMs to accept the deletion of the test users',
         limitMs: this.killedAt + KILLED_SESSION_LIMIT_MS - systemClock.now(),
         pollMs: DELETION_POLL_MS,
-        isOver: succeeds,
+        isOver: async () => {
+          error = await this.#tryOnce(work)
+          return !(error instanceof DeletionRefusedError)
+        },
       },
     )
-    return lastError
+    return error
+  }
+
+  async #tryOnce(work: () => Promise<void>): Promise<Error | null> {
+    try {
+      await work()
+      return null
+    } catch (error) {
+      return error as Error
+    } finally {
+      await this.#closeSessions()
+    }
   }
 
   async #closeSessions(): Promise<void> {
-    for (const session of this.#sessions.splice(0)) await session.close()
+    for (const session of this.#sessions.splice(0)) {
+      // A user who is logged in can't be deleted, and an HSM may be slow to notice a mere exit.
+      await catchExpected(session.logout())
+      await session.close()
+    }
   }
 
   async #deleteUsers(target: Target): Promise<void> {
     const admin = await this.openAsAdmin([target])
-    for (const user of await this.#listTestUsers(admin, target))
-      await deleteUser(admin, target, user)
-    if ((await this.#listTestUsers(admin, target)).length > 0)
-      throw new Error(`${formatTarget(target)} still lists them.`)
+    const failures: string[] = []
+    for (const user of await this.#listTestUsers(admin, target)) {
+      const deletion = () => deleteUser(admin, target, user)
+      failures.push(...(await dialogOf(admin).runExclusive([target], deletion)))
+    }
+    const names = (await this.#listTestUsers(admin, target)).map(({ name }) => name)
+    if (names.length === 0) return
+    const headline = `${formatTarget(target)} still lists ${formatList(names)}.`
+    const quotations = [...new Set(failures)].map((text) => new Quotation(text))
+    throw new DeletionRefusedError('WRITE_FAILED', new Message(headline, ...quotations))
   }
 
   async #listTestUsers(session: HsmSession, target: Target): Promise<HsmUserRef[]> {
@@ -392,12 +412,29 @@ export function runCli(session: HsmSession, target: Target, command: string): Pr
   return dialog.runExclusive([target], () => queryData(dialog, target, command))
 }
 
-async function deleteUser(admin: HsmSession, target: Target, user: HsmUserRef): Promise<void> {
-  if (admin instanceof CmuSession) await admin.servers.query(`deleteUser ${user.type} ${user.name}`)
-  else
-    await runCli(
-      admin,
-      target,
-      `user delete --username ${user.name} --role ${toCliUser(user).role}`,
-    )
+/** The error for a user that the HSMs still list after they have answered its deletion. */
+class DeletionRefusedError extends LockstepError {}
+
+function dialogOf(session: HsmSession): Pick<Dialog<string>, 'runExclusive' | 'driver'> {
+  return (session as CliSession | CmuSession).dialog
+}
+
+/**
+ * Sends the command that deletes a user, in a session with only this target. It returns what the
+ * utility has said about a failure. Only a listing shows whether the user is gone.
+ */
+async function deleteUser(admin: HsmSession, target: Target, user: HsmUserRef): Promise<string[]> {
+  if (admin instanceof CmuSession) {
+    const line = `deleteUser ${user.type} ${user.name}`
+    const { prompt, text } = await admin.dialog.typeLine({ line }, [
+      'global',
+      'retryRollBackIgnore',
+    ])
+    if (prompt === 'global') return []
+    await admin.dialog.typeLine({ line: 'I' }, ['global'])
+    return nonBlankLines(text)
+  }
+  const command = `user delete --username ${user.name} --role ${toCliUser(user).role}`
+  const answer = await runQuery((admin as CliSession).dialog, target, command)
+  return answer.succeeded ? [] : [answer.text]
 }

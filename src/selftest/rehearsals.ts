@@ -268,7 +268,7 @@ async function countAcceptingTargets(
   })
   // A refusal in unknown words is among the errors, and counts like any other refusal here.
   const error = errors.find(({ code }) => code !== 'LOGIN_REFUSED')
-  if (error) throw toTestError(error.code, error.text)
+  if (error) throw toTestError(error)
   return logins.filter(({ outcome }) => outcome === 'accepted').length
 }
 

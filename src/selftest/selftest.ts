@@ -195,10 +195,9 @@ export class SelftestRun {
 }
 
 /**
- * Tells whether the later tests must be skipped, because a prerequisite hasn't passed or the admin
+ * Tells whether the later tests must be skipped, because a prerequisite had an error or the admin
  * was refused. After a refusal, each further test would cost the admin another failed login.
  */
 function blocksLaterTests({ isPrerequisite }: Assumption, testOutcome: TestOutcome): boolean {
-  if (isPrerequisite) return testOutcome.outcome !== 'passed'
-  return 'error' in testOutcome && hasCode(testOutcome.error, 'ADMIN_REFUSED')
+  return 'error' in testOutcome && (isPrerequisite || hasCode(testOutcome.error, 'ADMIN_REFUSED'))
 }

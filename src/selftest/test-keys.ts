@@ -30,8 +30,10 @@ export async function createTestKeys(
   target = testbed.target,
 ): Promise<void> {
   const label = labelOf(testbed)
-  for (const cluster of testbed.targets) testbed.defer(() => deleteKeys(testbed, cluster, owner))
   await testbed.withLogin(owner, [target], async (session) => {
+    // Keys that can't be listed can't be deleted, so try that before there are any.
+    await keyCommandsOf(session).list(target)
+    for (const cluster of testbed.targets) testbed.defer(() => deleteKeys(testbed, cluster, owner))
     for (const command of [
       `key generate-symmetric aes --label ${label} --key-length-bytes 32`,
       `key generate-asymmetric-pair ec --curve secp256r1 --public-label ${label} --private-label ${label} --private-attributes id=0x01`,

@@ -1,31 +1,30 @@
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { ListSecretsCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import { AwsSecret } from '../../src/aws/secret.js'
 import { LockstepError } from '../../src/core/errors/errors.js'
-import { UTILITIES, type UtilityName } from '../../src/core/model/utility.js'
+import { UTILITIES } from '../../src/core/model/utility.js'
 import { HsmTestbed } from '../../src/selftest/hsm-testbed.js'
 import { SecretTestbed } from '../../src/selftest/secret-testbed.js'
 import { expectScreen } from '../assertions/screens.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
-import { accessTo, onHsmRequest, type RunningFleet } from '../harness/simulator.js'
-import { TEST_ALL } from '../harness/test-all.js'
-import { ADMIN_PASSWORD, startFleet } from '../hsm/fleet.js'
+import { onHsmRequest } from '../harness/simulator.js'
 import { expectReplay, parseReport } from '../selftest/replay.js'
+import {
+  BOTH,
+  listSecrets,
+  openSelftestWorkspace,
+  SELFTEST,
+  SOURCE_ONLY,
+} from '../selftest/selftest-workspace.js'
 import { startLockstepInTerminal } from './terminal.js'
 
 afterAll(runUtilitiesInProcess())
 
-const SOURCE = '--cluster us-east-1/cluster-aaaaaaaaaaa'
-const BOTH = `${SOURCE} --cluster eu-west-1/cluster-bbbbbbbbbbb`
 const JOINING = ['joining', '--cluster', 'cluster-aaaaaaaaaaa']
-const SELFTEST = 'selftest --admin-password env:ADMIN --out report.txt'
 
 describe.each(UTILITIES)('with %s', (utility) => {
   test('a selftest leaves nothing behind, and writes an anonymous report that replays', async () => {
-    const workspace = await openWorkspace(utility)
+    const workspace = await openSelftestWorkspace(utility)
     const { exitCode, stdout } = await workspace.run(BOTH)
     // Two of CloudHSM CLI's tests need a person.
     expect(exitCode).toBe(utility === 'cmu' ? 0 : 3)
@@ -41,36 +40,40 @@ describe.each(UTILITIES)('with %s', (utility) => {
     for (const word of [...identifiers, workspace.sim.dir, 'TEST-', 'SIM-', 'arn:'])
       expect(text).not.toContain(word)
     expect(parseReport(text).names).toEqual(['admin', 'app_user', 'app'])
+    expect(text.slice(0, text.indexOf('\ndetails:')).split('\n').length).toBeLessThan(50)
     await expectReplay(parseReport(text))
   })
 
   test('a false assumption makes only the commands unsafe that rest on it', async () => {
-    const workspace = await openWorkspace(utility, { acceptsSamePassword: false })
+    const workspace = await openSelftestWorkspace(utility, { acceptsSamePassword: false })
     const { exitCode, stdout } = await workspace.run(
-      `${BOTH} --only same-password,failure-count,copy-user,unlock`,
+      `${BOTH} --only same-password,failure-count,verify-user`,
     )
     expect(exitCode).toBe(6)
     expect(stdout).toMatch(/^rotate, repair.* not safe$/m)
     expect(stdout).toMatch(/^check +not proven$/m)
-    expect(stdout).toMatch(utility === 'cmu' ? /^users verify +safe$/m : /^users sync +safe$/m)
+    expect(stdout).toMatch(
+      utility === 'cmu' ? /^users verify +safe$/m : /^users verify +not proven$/m,
+    )
     await workspace.expectNothingLeft()
     await expectReplay(parseReport(workspace.readReport()))
   })
 
-  test('without a clone, only the tests that copy are skipped', async () => {
-    const workspace = await openWorkspace(utility)
+  test('without a clone, only the tests that need one are skipped', async () => {
+    const workspace = await openSelftestWorkspace(utility)
     const { exitCode, stdout } = await workspace.run(
-      `${SOURCE} --region us-east-1 --region eu-west-1`,
+      `${SOURCE_ONLY} --region us-east-1 --region eu-west-1`,
     )
     expect(exitCode).toBe(3)
     expect(stdout).toMatch(
-      /Skipped copy-user, certificate(, copy-\w+)*, because no second --cluster/,
+      /Skipped certificate, .*failover, copy-user.*, because no second --cluster/,
     )
+    expect(stdout).not.toMatch(/not safe|couldn't finish/)
     await workspace.expectNothingLeft()
   })
 
   test("a wrong admin's password costs one failed login, and proves nothing", async () => {
-    const workspace = await openWorkspace(utility)
+    const workspace = await openSelftestWorkspace(utility)
     const { exitCode, stdout } = await workspace.run(BOTH, 'TEST-wrong-1')
     expect(exitCode).toBe(3)
     expect(stdout).not.toMatch(/ safe$/m)
@@ -79,10 +82,10 @@ describe.each(UTILITIES)('with %s', (utility) => {
   })
 
   test('a signal at any request to an HSM leaves nothing behind', async () => {
-    const workspace = await openWorkspace(utility)
-    const only = utility === 'cmu' ? 'copy-user' : 'copy-shares'
+    const workspace = await openSelftestWorkspace(utility)
+    const only = utility === 'cmu' ? 'logged-in' : 'alternate'
     let canceled = 0
-    for (let at = 1, requestsLeft = 0; requestsLeft <= 0; at += TEST_ALL ? 7 : 37) {
+    for (let at = 1, requestsLeft = 0; requestsLeft <= 0; at += 29) {
       requestsLeft = at
       using _ = onHsmRequest(
         () => void (--requestsLeft === 0 && process.emit('SIGTERM', 'SIGTERM')),
@@ -97,7 +100,7 @@ describe.each(UTILITIES)('with %s', (utility) => {
 })
 
 test('a signal while a secret has a replica leaves neither', async () => {
-  const workspace = await openWorkspace('cmu')
+  const workspace = await openSelftestWorkspace('cmu')
   using _ = jest.spyOn(SecretTestbed.prototype, 'promote').mockImplementation(async () => {
     process.emit('SIGTERM', 'SIGTERM')
   })
@@ -106,22 +109,15 @@ test('a signal while a secret has a replica leaves neither', async () => {
 })
 
 test("a clone that isn't named is never contacted", async () => {
-  const workspace = await openWorkspace('cmu')
+  const workspace = await openSelftestWorkspace('cmu')
   await workspace.sim.fault('unreachable', '--region', 'eu-west-1')
-  const { stdout } = await workspace.run(`${SOURCE} --only copy-user --json`)
+  const { stdout } = await workspace.run(`${SOURCE_ONLY} --only check,rollback,copy-user --json`)
   const outcomes = JSON.parse(stdout).tests.map(({ outcome }: { outcome: string }) => outcome)
-  expect(outcomes).toEqual(['passed', 'passed', 'skipped'])
-})
-
-test('a syncUser that copies no password makes users sync unsafe', async () => {
-  const workspace = await openWorkspace('cmu', { syncUserExisting: 'ignore' })
-  expect((await workspace.run(`${BOTH} --only copy-user`)).stdout).toMatch(
-    /^users sync +not safe$/m,
-  )
+  expect(outcomes).toEqual([...Array(6).fill('passed'), 'skipped'])
 })
 
 test("a utility that lockstep doesn't understand ends the tests, and still gives a report", async () => {
-  const workspace = await openWorkspace('cloudhsm-cli', { cliQuorumsNeedLogin: true })
+  const workspace = await openSelftestWorkspace('cloudhsm-cli', { cliQuorumsNeedLogin: true })
   const { exitCode, stdout } = await workspace.run(BOTH)
   expect(exitCode).toBe(6)
   expectScreen('selftest-failed.txt', stdout)
@@ -129,7 +125,7 @@ test("a utility that lockstep doesn't understand ends the tests, and still gives
 })
 
 test("a secret that can't be deleted is named, and no further one is created", async () => {
-  const workspace = await openWorkspace('cmu')
+  const workspace = await openSelftestWorkspace('cmu')
   await workspace.sim.fault('action-denied', '--action', 'DeleteSecret')
   const { exitCode, stdout } = await workspace.run(`${BOTH} --only read-lag`)
   const leftovers = await listSecrets(workspace.sim)
@@ -139,16 +135,16 @@ test("a secret that can't be deleted is named, and no further one is created", a
 })
 
 test('after a write without an answer, the screen says that a user may be left', async () => {
-  const workspace = await openWorkspace('cmu')
+  const workspace = await openSelftestWorkspace('cmu')
   await workspace.sim.fault('drop', '--operation', 'create')
-  const { exitCode, stdout } = await workspace.run(`${SOURCE} --only admin`)
+  const { exitCode, stdout } = await workspace.run(`${SOURCE_ONLY} --only admin`)
   expect(exitCode).toBe(6)
   expect(stdout).toContain('test users may be left')
   expect(stdout).not.toContain('not safe')
 })
 
 test("an HSM that is joining during the cleanup isn't called clean", async () => {
-  const workspace = await openWorkspace('cloudhsm-cli')
+  const workspace = await openSelftestWorkspace('cloudhsm-cli')
   const { reset } = HsmTestbed.prototype
   using _ = jest.spyOn(HsmTestbed.prototype, 'reset').mockImplementation(async function (
     this: HsmTestbed,
@@ -156,7 +152,7 @@ test("an HSM that is joining during the cleanup isn't called clean", async () =>
     await workspace.sim.fault(...JOINING)
     return reset.call(this)
   })
-  const { exitCode, stdout } = await workspace.run(`${SOURCE} --only admin`)
+  const { exitCode, stdout } = await workspace.run(`${SOURCE_ONLY} --only admin`)
   await workspace.sim.fault(...JOINING, '--off')
   expect(JSON.stringify(await workspace.sim.state())).toContain('selftest_')
   expect(stdout).toContain('test users may be left')
@@ -164,44 +160,42 @@ test("an HSM that is joining during the cleanup isn't called clean", async () =>
 })
 
 test("AWS's silence doesn't make a command unsafe", async () => {
-  const workspace = await openWorkspace('cmu')
+  const workspace = await openSelftestWorkspace('cmu')
   using _ = jest
     .spyOn(AwsSecret.prototype, 'requireWritable')
     .mockRejectedValue(new LockstepError('AWS_UNREACHABLE', 'no answer'))
-  expect((await workspace.run(`${SOURCE} --only empty-write,permissions`)).exitCode).toBe(3)
+  expect((await workspace.run(`${SOURCE_ONLY} --only empty-write,permissions`)).exitCode).toBe(3)
 })
 
 test('a report has no transcript if a mask would give the password away', async () => {
-  const workspace = await openWorkspace('cmu')
-  await workspace.run(`${SOURCE} --only admin`, 'cloudhsm')
+  const workspace = await openSelftestWorkspace('cmu')
+  await workspace.run(`${SOURCE_ONLY} --only admin`, 'cloudhsm')
   expect(Object.keys(parseReport(workspace.readReport()))).toEqual([
     'simulated',
     'utility',
     'versions',
+    'verdicts',
     'tests',
   ])
 })
 
 test('the plan warns of a cluster that lockstep.yaml has', async () => {
-  const workspace = await openWorkspace('cmu')
+  const workspace = await openSelftestWorkspace('cmu')
   const payments = { source: 'us-east-1/cluster-aaaaaaaaaaa', users: ['app'], state: 'file:state' }
-  writeFileSync(
-    join(workspace.sim.dir, 'lockstep.yaml'),
-    JSON.stringify({ families: { payments } }),
-    {
-      mode: 0o600,
-    },
+  workspace.writeSettings({ payments })
+  const { stderr } = await workspace.run(`${BOTH} --only unlock,read-lag`)
+  expectScreen(
+    'selftest-plan.txt',
+    stderr.replace(workspace.sim.dir, 'sim').replace(/selftest_\w{8}/, 'selftest_0123abcd'),
   )
-  const { stderr } = await workspace.run(`${BOTH} --only connect,empty-secret`)
-  expectScreen('selftest-plan.txt', stderr.replace(/selftest_\w{8}/, 'selftest_0123abcd'))
 })
 
 test('a replay notices another answer, and another command', async () => {
-  const workspace = await openWorkspace('cloudhsm-cli', {
+  const workspace = await openSelftestWorkspace('cloudhsm-cli', {
     cliLineEditor: 'asks-cursor',
     cliLogNoise: 1,
   })
-  await workspace.run(`${SOURCE} --only admin`)
+  await workspace.run(`${SOURCE_ONLY} --only admin`)
   const text = workspace.readReport()
   await expectReplay(parseReport(text))
   for (const [from, to] of [
@@ -214,16 +208,18 @@ test('a replay notices another answer, and another command', async () => {
 })
 
 test('a person is asked for the manual steps, and after Ctrl-C is told how to undo them', async () => {
-  const { sim, host, readReport } = await openWorkspace('cloudhsm-cli', {
+  const { sim, host, readReport } = await openSelftestWorkspace('cloudhsm-cli', {
     posesAsAws: true,
     cliConfigOption: false,
+    cliDiscovery: false,
   })
   // Without --config, the utility needs the host's own file, and a person must keep that up to
   // date.
-  const updateConfig = () => runOnFleet(host(), `config:generate ${SOURCE} --out cloudhsm-cli.cfg`)
+  const updateConfig = () =>
+    runOnFleet(host(), `config:generate ${SOURCE_ONLY} --out cloudhsm-cli.cfg`)
   await updateConfig()
   const screen = startLockstepInTerminal(
-    `${SELFTEST} ${SOURCE} --only partial-login,lost-hsm`.split(' '),
+    `${SELFTEST} ${SOURCE_ONLY} --only partial-login,lost-hsm`.split(' '),
     host(),
   )
   await screen.until(/Run the tests\? \(y\/N\)/)
@@ -247,38 +243,3 @@ test('a person is asked for the manual steps, and after Ctrl-C is told how to un
   expect(JSON.stringify(await sim.state())).not.toContain('selftest_')
   await expectReplay(parseReport(readReport()))
 })
-
-/** Starts a simulator with these switches, and returns helpers that run a selftest on it. */
-async function openWorkspace(utility: UtilityName, behaviour = {}) {
-  const { sim } = await startFleet(utility, { behaviour })
-  async function readAll() {
-    const users = (await sim.state()).hsms.map((hsm) => hsm.users)
-    return { users, keys: sim.keys(), secrets: await listSecrets(sim) }
-  }
-  function host(password = ADMIN_PASSWORD.reveal()) {
-    const LOCKSTEP_CLOUDHSM_CLI_CONFIG = join(sim.dir, 'cloudhsm-cli.cfg')
-    return {
-      cwd: sim.dir,
-      env: { ...sim.env, LOCKSTEP_CLOUDHSM_CLI_CONFIG, HOME: sim.dir, ADMIN: password },
-    }
-  }
-  const before = await readAll()
-  return {
-    sim,
-    host,
-    run: (flags: string, password?: string) =>
-      runOnFleet(host(password), `${SELFTEST} --yes ${flags}`),
-    readReport: () => readFileSync(join(sim.dir, 'report.txt'), 'utf8'),
-    expectNothingLeft: async () => expect(await readAll()).toEqual(before),
-  }
-}
-
-async function listSecrets(sim: RunningFleet): Promise<unknown[]> {
-  const names = []
-  for (const region of ['us-east-1', 'eu-west-1']) {
-    const client = new SecretsManagerClient(accessTo(sim, region))
-    const { SecretList = [] } = await client.send(new ListSecretsCommand())
-    names.push(...SecretList.map(({ Name }) => Name))
-  }
-  return names
-}

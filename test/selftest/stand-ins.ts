@@ -2,6 +2,7 @@ import { jest } from '@jest/globals'
 import pLimit from 'p-limit'
 import type { Aws } from '../../src/aws/aws.js'
 import { openAws } from '../../src/aws/open-aws.js'
+import { withInterruptGuard } from '../../src/core/io/interrupt-guard.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
 import { HsmTestbed, type TestbedDependencies } from '../../src/selftest/hsm-testbed.js'
 import { findClusters } from '../../src/selftest/plan.js'
@@ -40,7 +41,7 @@ export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }
   async function openHsmTestbed(password = ADMIN_PASSWORD): Promise<HsmTestbed> {
     const dependencies: TestbedDependencies = {
       client,
-      io,
+      io: withInterruptGuard(io),
       isCutOff: async () => true,
       readAdmin: async () => ({ user: ADMIN, password }),
       readClusters: () => findClusters(aws, [a, b]),

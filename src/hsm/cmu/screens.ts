@@ -19,6 +19,8 @@ const PROMPTS = {
   filename: /^(?:.*\. ?)?Enter filename: ?$/,
   continue: /^\s*Do you want to continue ?\(y\/n\) ?\? ?$/,
   retryIgnoreAbort: /^\s*Retry\/Ignore\/Abort\?\(R\/I\/A\): ?$/,
+  /** The menu after a failed `deleteUser`, which only the selftest sends. */
+  retryRollBackIgnore: /^\s*Retry\/rollBack\/Ignore\?\(R\/B\/I\): ?$/,
 } as const
 
 /** The name of a prompt at which CMU waits for input. */

@@ -4,8 +4,8 @@ import { TerminalIo } from '../../../src/cli/terminal/terminal-io.js'
 import type { UtilityName } from '../../../src/core/model/utility.js'
 import type { CommandGroup } from '../../../src/selftest/assumption.js'
 import type { SelftestResult } from '../../../src/selftest/verdict.js'
+import { inFakeTime } from '../../harness/fake-time.js'
 import { type Additions, Deployment, type Platform, SOURCE, STANDBY } from './deployment.js'
-import { inFakeTime } from './fake-time.js'
 
 /** One use of a command, which does no harm with the simulator's default switches. */
 export interface Scene {

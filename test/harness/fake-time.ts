@@ -1,6 +1,6 @@
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { jest } from '@jest/globals'
-import { systemClock } from '../../../src/core/io/clock.js'
+import { systemClock } from '../../src/core/io/clock.js'
 
 /** How much time passes in one turn of the event loop. An answer over a socket takes a few turns. */
 const TURN_MS = 5
