@@ -8,6 +8,7 @@ import { parse } from 'yaml'
 import { withInterruptGuard } from '../../src/core/io/interrupt-guard.js'
 import { generatePassword } from '../../src/core/model/password.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
+import { LockstepCommand } from '../../src/core/steps/command.js'
 import { Dialog } from '../../src/hsm/common/dialog.js'
 import { openClient } from '../../src/hsm/open-client.js'
 import { HIDDEN_INPUT } from '../../src/hsm/pty/terminal-driver.js'
@@ -42,8 +43,9 @@ export async function expectReplay(report: SelftestReport): Promise<void> {
   using recorded = new RecordedUtility()
   const io = withInterruptGuard(new RecordingIo())
   const clientConfig = join(await newFolder(), 'client.cfg')
-  writeHostConfig(clientConfig, report.transcript[0]?.listings[0])
-  const client = await openClientFor(utility, clientConfig)
+  let listing = report.transcript[0]?.listings[0]
+  writeHostConfig(clientConfig, listing)
+  const client = await openClientFor(utility, clientConfig, () => withOneAddress(listing))
 
   expect(report.transcript).not.toEqual([])
   for (const { id, prefix, admin, listings, sessions } of report.transcript) {
@@ -60,11 +62,13 @@ export async function expectReplay(report: SelftestReport): Promise<void> {
       io,
       readAdmin: async () => ({ user: { type: 'CO', name: admin }, password: generatePassword() }),
       async readClusters() {
-        const listing = unread.shift() ?? listings.at(-1)
-        writeHostConfig(clientConfig, listing)
+        listing = unread.shift() ?? listing
         return withOneAddress(listing)
       },
-      askPerson: async () => true,
+      async askPerson({ command }) {
+        if (command instanceof LockstepCommand) writeHostConfig(clientConfig, listing)
+        return true
+      },
     }
     recorded.load(sessions)
     const testbed = new HsmTestbed(dependencies, await dependencies.readClusters(), prefix)
@@ -92,7 +96,11 @@ function writeHostConfig(clientConfig: string, listing: Listing | undefined): vo
   writeFileSync(clientConfig, JSON.stringify({ clusters }))
 }
 
-function openClientFor(utility: UtilityName, clientConfig: string) {
+function openClientFor(
+  utility: UtilityName,
+  clientConfig: string,
+  listedClusters: () => TestClusters,
+) {
   return openClient({
     utility,
     utilityPath: '/bin/false',
@@ -100,7 +108,7 @@ function openClientFor(utility: UtilityName, clientConfig: string) {
     // A transcript answers at once, so only a prompt that lockstep doesn't know takes this long.
     responseTimeoutMs: 20_000,
     io: new RecordingIo(),
-    listedClusters: () => [],
+    listedClusters,
   })
 }
 
