@@ -15,6 +15,9 @@ import { parseArn } from './arn.js'
 import { type Aws, type AwsScope, sanitizeAwsName } from './aws.js'
 import { awsError, isAccessDenied } from './errors.js'
 
+/** The longest time by which a read may lag behind a write, as lockstep's promises assume. */
+export const READ_LAG_MS = 5_000
+
 /**
  * How many characters of AWS's error message are kept and searched for the secret's text. That is
  * more than an error shows.

@@ -1,5 +1,6 @@
 // The `password get` command: reads a password from the state, and hands it to a file or command.
 
+import { READ_LAG_MS } from '../aws/secret.js'
 import {
   catchExpected,
   hasCode,
@@ -25,9 +26,6 @@ import type { FamilySettings } from '../family/settings/settings.js'
 import { type Generation, userRecord } from '../family/state/document.js'
 import { generationById } from '../family/state/history.js'
 import { writePasswordFile } from './password-file.js'
-
-/** The longest time after a write for which a read may still return the old state. */
-const READ_LAG_MS = 5000
 
 /** How much of a failed command's stderr is quoted in the error message. */
 const SHOWN_LINES = 20

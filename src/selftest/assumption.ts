@@ -56,6 +56,8 @@ export interface Assumption<T = never> {
   readonly neededBy: readonly CommandGroup[]
   /** Whether the later tests of its kind, and all rehearsals, are skipped if this one has an error. */
   readonly isPrerequisite?: true
+  /** Whether the test only reads from the HSMs, and so needs no admin. */
+  readonly isReadOnly?: true
   /** What a person has to do during the test, such as `add an HSM`. */
   readonly manualStep?: string
   /** Returns how many logins of its own users the test makes fail on purpose, at most. */
@@ -76,10 +78,9 @@ export interface Testbed {
   readonly killedSessionMs?: number | null
   /**
    * Deletes everything that the test has created.
-   * @param cause the error that has ended the test, if any
    * @throws {LockstepError} with a remedy that names what may be left
    */
-  cleanUp(cause?: LockstepError): Promise<void>
+  cleanUp(): Promise<void>
 }
 
 /** The error that skips a test which can't run here. Its message completes "skipped, because …". */
@@ -118,8 +119,7 @@ export async function runTest<T extends Testbed>(
   } catch (error) {
     testOutcome = io.wasInterrupted ? CANCELED : outcomeOfError(error as Error)
   }
-  const cause = 'error' in testOutcome ? testOutcome.error : undefined
-  const cleanUpError = await catchExpected(io.interruptGuard.during(() => testbed.cleanUp(cause)))
+  const cleanUpError = await catchExpected(io.interruptGuard.during(() => testbed.cleanUp()))
   return { testOutcome, cleanUpError: cleanUpError ?? null }
 }
 

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
-import { catchExpected, type LockstepError, settleAll } from '../core/errors/errors.js'
+import { catchExpected, settleAll } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import { systemClock } from '../core/io/clock.js'
 import type { Io, RunEvent } from '../core/io/io.js'
@@ -15,7 +15,7 @@ import { Secret } from '../core/text/secret.js'
 import { Families } from '../family/context/families.js'
 import { type FamilyContext, openFamily } from '../family/context/family.js'
 import { readSecrets } from '../family/secrets/published-secret.js'
-import { toPasswordSource } from '../family/settings/password-source.js'
+import { registerPassword } from '../family/settings/password-source.js'
 import { resolveSettings } from '../family/settings/resolve-settings.js'
 import { familySchema } from '../family/settings/schema.js'
 import { type FamilySettings, scopeOf } from '../family/settings/settings.js'
@@ -99,7 +99,7 @@ export class FamilyTestbed implements Testbed {
   async open(): Promise<FamilyContext> {
     if (this.#settings === null) throw new Error('the rehearsal has no family yet')
     await this.secrets.settle()
-    const { client, io } = this.hsms.dependencies
+    const { io } = this.hsms.dependencies
     const quietIo: Io = {
       signal: io.signal,
       askSecret: (question, options) => io.askSecret(question, options),
@@ -108,7 +108,7 @@ export class FamilyTestbed implements Testbed {
     return openFamily(this.#settings, quietIo, {
       services: {
         aws: this.secrets.aws,
-        openClient: async () => client,
+        openClient: async () => this.hsms.client,
         runShell: (command) => this.#runHook(command),
       },
     })
@@ -140,9 +140,9 @@ export class FamilyTestbed implements Testbed {
   }
 
   /** Deletes the secrets, and the users with their keys. Each is tried even if the other fails. */
-  async cleanUp(cause?: LockstepError): Promise<void> {
+  async cleanUp(): Promise<void> {
     const secretsError = await catchExpected(this.secrets.cleanUp())
-    const hsmsError = await catchExpected(this.hsms.cleanUp(cause))
+    const hsmsError = await catchExpected(this.hsms.cleanUp())
     if (hsmsError) throw hsmsError.appendRemedy(secretsError?.remedy ?? null)
     if (secretsError) throw secretsError
   }
@@ -152,7 +152,7 @@ export class FamilyTestbed implements Testbed {
     return settleAll(
       this.hsms.clusters.map(async (cluster) => {
         const { user, password } = await this.hsms.dependencies.readAdmin(cluster)
-        const { kind, value } = toPasswordSource(password)
+        const { kind, value } = registerPassword(password)
         return {
           cluster: `${cluster.region}/${cluster.clusterId}`,
           profile: cluster.profile ?? undefined,

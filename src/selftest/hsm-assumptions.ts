@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { awsFlags } from '../aws/aws.js'
-import { catchExpected, LockstepError, Message } from '../core/errors/errors.js'
+import { catchExpected, hasCode, LockstepError, Message } from '../core/errors/errors.js'
 import type { HsmId } from '../core/ids.js'
+import { systemClock } from '../core/io/clock.js'
+import { waitFor } from '../core/io/wait.js'
 import { type HsmEndpoint, hsmIdsOf } from '../core/model/cluster.js'
 import { findUser } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
@@ -11,6 +13,7 @@ import { ExternalCommand } from '../core/steps/command.js'
 import { shellQuote } from '../core/text/format.js'
 import { HsmFailure, type HsmSession } from '../hsm/api/hsm-client.js'
 import { clusterTarget, type Target } from '../hsm/api/target.js'
+import { LOCKOUT_THRESHOLD } from '../hsm/users/listed-users.js'
 import { type Assumption, EVERY_GROUP, SkipTestError, TestFailure } from './assumption.js'
 import {
   assertDone,
@@ -24,8 +27,8 @@ import {
 } from './hsm-testbed.js'
 import { KEY_ASSUMPTIONS } from './key-assumptions.js'
 
-/** This many failed logins lock a user on one HSM, in a cluster of February 2018 or later. */
-const LOCKOUT_THRESHOLD = 6
+/** How long to wait for an HSM that a person has added, and how often to ask AWS about it. */
+const NEW_HSM_WAIT = { limitMs: 20 * 60_000, pollMs: 15_000 }
 /**
  * How many users `partial-login` tries. If a login asked only one of three HSMs, one user's four
  * logins would all fail by chance in one of 20 runs. For five users, it's one in three million.
@@ -43,6 +46,7 @@ const COMMON_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
     otherwise: "lockstep can't work with this utility.",
     neededBy: EVERY_GROUP,
     isPrerequisite: true,
+    isReadOnly: true,
     async test(testbed) {
       for (const target of testbed.targets) {
         const session = await testbed.open([target])
@@ -234,7 +238,8 @@ export const HSM_ASSUMPTIONS: Readonly<Record<UtilityName, readonly Assumption<H
 
 /** Returns how many failed logins lock a user on the first target, even if only one HSM counts each. */
 function loginsThatLock([target]: readonly Target[]): number {
-  return LOCKOUT_THRESHOLD * (target?.hsms.length ?? 0)
+  // AWS doesn't say whether the lock comes with the last allowed failure, or with the next.
+  return (LOCKOUT_THRESHOLD + 1) * (target?.hsms.length ?? 0)
 }
 
 /**
@@ -265,7 +270,7 @@ async function assertLoginWithout(testbed: HsmTestbed, hsmId: HsmId): Promise<vo
     const isInconclusive =
       error instanceof HsmFailure
         ? ['unreachable', 'busy'].includes(error.kind)
-        : error.code === 'CLIENT_CONFIG_UNUSABLE'
+        : hasCode(error, 'CLIENT_CONFIG_UNUSABLE', 'HSM_UNREACHABLE')
     if (isInconclusive) throw error
     const message = new Message("--skip can't leave out an HSM that is down", ...error.text.lines)
     // `users sync` has no `--skip`.
@@ -299,7 +304,7 @@ async function createUsersWithSplitPasswords(
   const after = await testbed.createUser(admin)
   const instruction = 'Wait until that HSM is ACTIVE, which takes about five minutes.'
   await requireStep(testbed, { instruction, fault: `${fault} --off` })
-  await testbed.reset()
+  await awaitNewHsm(testbed)
   const users = await (await openWithCurrentConfig(testbed, testbed.target)).listUsers(
     testbed.target,
   )
@@ -308,10 +313,22 @@ async function createUsersWithSplitPasswords(
   return splitUsers
 }
 
+/** Reads AWS's list of HSMs again, and waits while one is joining, in case a person was too quick. */
+async function awaitNewHsm(testbed: HsmTestbed): Promise<void> {
+  async function hasJoined(): Promise<boolean> {
+    await testbed.reset()
+    return testbed.clusters[0].hsms.every(({ state }) => state !== 'CREATE_IN_PROGRESS')
+  }
+  if (await hasJoined()) return
+  const wait = { ...NEW_HSM_WAIT, what: 'the new HSM to become ACTIVE', isOver: hasJoined }
+  await waitFor({ clock: systemClock, io: testbed.dependencies.io }, wait)
+}
+
 /** Asks a person to add an HSM, and later to delete it, since lockstep deletes no HSM. */
 async function askForHsm(testbed: HsmTestbed, fault: string): Promise<void> {
   const [{ region, clusterId, profile, zones = [] }] = testbed.clusters
   const where = `${awsFlags({ region, profile: profile ?? undefined })} --cluster-id ${clusterId}`
+  testbed.expectsNewHsm = true
   const before = hsmIdsOf([testbed.clusters[0]])
   testbed.defer(async () => {
     for (const hsmId of hsmIdsOf([testbed.clusters[0]]).filter((id) => !before.includes(id))) {

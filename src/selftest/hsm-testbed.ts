@@ -15,17 +15,14 @@ import { findUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import { type Credential, generatePassword } from '../core/model/password.js'
 import { Skip } from '../core/model/skip.js'
 import type { Step } from '../core/steps/step.js'
-import { formatList, nonBlankLines } from '../core/text/format.js'
+import { formatList } from '../core/text/format.js'
 import type { HsmClient, HsmSession, UtilityResult, UtilitySession } from '../hsm/api/hsm-client.js'
 import { activeTargets, formatTarget, type Target } from '../hsm/api/target.js'
-import { queryData, runQuery } from '../hsm/cloudhsm-cli/commands.js'
-import { toCliUser } from '../hsm/cloudhsm-cli/list-users.js'
-import type { CliSession } from '../hsm/cloudhsm-cli/session.js'
-import { CmuSession } from '../hsm/cmu/session.js'
 import { isBusyResult } from '../hsm/common/busy.js'
-import type { Dialog } from '../hsm/common/dialog.js'
 import { describeMissingOrLocked } from '../hsm/users/listed-users.js'
 import { SkipTestError, type Testbed } from './assumption.js'
+import { CreationWatcher } from './creation-watcher.js'
+import { killUtility, sendDeleteUser } from './utility-commands.js'
 
 /** The options that send a command at once, without a check before it. */
 export const SEND = { beforeSend: async () => undefined }
@@ -66,7 +63,11 @@ export interface TestbedDependencies {
  * Makes the throwaway users of one test through lockstep's own drivers, and changes no other user.
  */
 export class HsmTestbed implements Testbed {
+  /** The client for every session of this test, including those of a rehearsed command. */
+  readonly client: CreationWatcher
   readonly chores: Step[] = []
+  /** Whether the test has asked a person to add an HSM. */
+  expectsNewHsm = false
   /** When a utility of this test was killed, in milliseconds since 1970. */
   killedAt: number | null = null
   readonly #sessions: HsmSession[] = []
@@ -84,13 +85,13 @@ export class HsmTestbed implements Testbed {
     readonly dependencies: TestbedDependencies,
     public clusters: TestClusters,
     readonly prefix: string,
-  ) {}
+  ) {
+    this.client = new CreationWatcher(dependencies.client)
+  }
 
   /** Returns the targets of all clusters, with only their ACTIVE HSMs. */
   get targets(): Target[] {
-    return this.clusters.flatMap((cluster) =>
-      activeTargets(this.dependencies.client.utility, cluster),
-    )
+    return this.clusters.flatMap((cluster) => activeTargets(this.client.utility, cluster))
   }
 
   /**
@@ -112,9 +113,9 @@ export class HsmTestbed implements Testbed {
 
   /** Starts the utility, which runs until `reset` or `cleanUp`. */
   async open(targets = [this.target]): Promise<HsmSession> {
-    const { client, io } = this.dependencies
+    const { io } = this.dependencies
     throwIfInterrupted(io.signal)
-    const session = await client.open(targets, io.signal)
+    const session = await this.client.open(targets, io.signal)
     this.#sessions.push(session)
     return session
   }
@@ -235,9 +236,9 @@ export class HsmTestbed implements Testbed {
     }
   }
 
-  /** Kills a session's utility with SIGKILL, so that it can't log out. */
+  /** Kills a session's utility, and notes the time. */
   async kill(session: HsmSession): Promise<void> {
-    await dialogOf(session).driver.close(null, 0)
+    await killUtility(session)
     this.killedAt = systemClock.now()
   }
 
@@ -254,6 +255,22 @@ export class HsmTestbed implements Testbed {
     return true
   }
 
+  /**
+   * Deletes all of this testbed's users on one target.
+   * @throws {LockstepError} if the target still lists any
+   */
+  async deleteUsers(target: Target): Promise<void> {
+    const admin = await this.openAsAdmin([target])
+    const failures: string[] = []
+    for (const user of await this.#listTestUsers(admin, target))
+      failures.push(...(await sendDeleteUser(admin, target, user)))
+    const names = (await this.#listTestUsers(admin, target)).map(({ name }) => name)
+    if (names.length === 0) return
+    const headline = `${formatTarget(target)} still lists ${formatList(names)}.`
+    const quotations = [...new Set(failures)].map((text) => new Quotation(text))
+    throw new DeletionRefusedError('WRITE_FAILED', new Message(headline, ...quotations))
+  }
+
   /** Ends all sessions, and reads AWS's list of HSMs again. */
   async reset(): Promise<void> {
     await this.#closeSessions()
@@ -267,29 +284,32 @@ export class HsmTestbed implements Testbed {
 
   /**
    * Ends all sessions, runs the deferred work, and deletes the test's users.
-   * @param cause the error that has ended the test, if any
    * @throws {LockstepError} `WRITE_FAILED` if users may be left
    */
-  async cleanUp(cause?: LockstepError): Promise<void> {
+  async cleanUp(): Promise<void> {
     // A test creates a user before anything else.
     if (this.#userNames.length === 0) return this.#closeSessions()
-    // A signal kills a utility that is in the middle of a command.
+    // A signal may have killed a utility that was in the middle of a command.
     if (this.dependencies.io.wasInterrupted) this.killedAt ??= systemClock.now()
-    // If AWS doesn't answer, its earlier list will do.
-    await catchExpected(this.reset())
     const problems: Error[] = []
-    const deletions = this.targets.map((target) => () => this.#deleteUsers(target))
+    // If AWS doesn't answer, its earlier list will do, unless that may lack an HSM.
+    const listingError = await catchExpected(this.reset())
+    if (listingError && this.expectsNewHsm) {
+      problems.push(listingError)
+      this.chores.push({ instruction: 'If you have added an HSM, delete it.' })
+    }
+    const deletions = this.targets.map((target) => () => this.deleteUsers(target))
     for (const work of [...this.#deferred, ...deletions]) {
       const error = await this.#tryRepeatedly(work)
       if (error) problems.push(error)
     }
-    // An HSM that is joining or degraded keeps its copy, and a command without an answer may arrive
-    // later.
+    // An HSM that is joining or degraded keeps its copy.
     for (const cluster of this.clusters)
       problems.push(
         ...inactiveHsms(cluster, Skip.NOTHING).map((hsm) => inactiveHsmError(cluster, hsm)),
       )
-    if (cause?.code === 'HSM_UNREACHABLE') problems.push(cause)
+    if (this.client.hasUnansweredCreation)
+      problems.push(new Error('A command that creates a user got no answer, and may still arrive.'))
 
     const [firstProblem] = problems
     if (firstProblem === undefined) return
@@ -348,20 +368,6 @@ export class HsmTestbed implements Testbed {
     }
   }
 
-  async #deleteUsers(target: Target): Promise<void> {
-    const admin = await this.openAsAdmin([target])
-    const failures: string[] = []
-    for (const user of await this.#listTestUsers(admin, target)) {
-      const deletion = () => deleteUser(admin, target, user)
-      failures.push(...(await dialogOf(admin).runExclusive([target], deletion)))
-    }
-    const names = (await this.#listTestUsers(admin, target)).map(({ name }) => name)
-    if (names.length === 0) return
-    const headline = `${formatTarget(target)} still lists ${formatList(names)}.`
-    const quotations = [...new Set(failures)].map((text) => new Quotation(text))
-    throw new DeletionRefusedError('WRITE_FAILED', new Message(headline, ...quotations))
-  }
-
   async #listTestUsers(session: HsmSession, target: Target): Promise<HsmUserRef[]> {
     return (await session.listUsers(target)).filter(({ name }) => name.startsWith(this.prefix))
   }
@@ -392,49 +398,20 @@ export async function logInToTestbed(
 export function requireDone(answer: UtilityResult): void {
   if (answer.kind === 'done') return
   const message = new Message('the utility reported an error', new Quotation(answer.text))
-  throw new LockstepError(answer.kind === 'unknown' ? 'HSM_UNREACHABLE' : 'WRITE_FAILED', message)
+  throw new LockstepError(hasVerdict(answer) ? 'WRITE_FAILED' : 'HSM_UNREACHABLE', message)
 }
 
 /**
  * Fails the test if the HSMs have rejected a command. A busy or lost HSM leaves the question open.
  */
 export function assertDone(answer: UtilityResult): void {
-  if (answer.kind === 'unknown' || isBusyResult(answer)) requireDone(answer)
+  if (!hasVerdict(answer)) requireDone(answer)
   assert.deepEqual(answer, { kind: 'done' })
 }
 
-/**
- * Runs a command of CloudHSM CLI, and returns the data of its answer. It's for the commands that
- * only the selftest sends, for which the driver has no method.
- */
-export function runCli(session: HsmSession, target: Target, command: string): Promise<unknown> {
-  const { dialog } = session as CliSession
-  return dialog.runExclusive([target], () => queryData(dialog, target, command))
+function hasVerdict(answer: UtilityResult): boolean {
+  return answer.kind !== 'unknown' && !isBusyResult(answer)
 }
 
 /** The error for a user that the HSMs still list after they have answered its deletion. */
 class DeletionRefusedError extends LockstepError {}
-
-function dialogOf(session: HsmSession): Pick<Dialog<string>, 'runExclusive' | 'driver'> {
-  return (session as CliSession | CmuSession).dialog
-}
-
-/**
- * Sends the command that deletes a user, in a session with only this target. It returns what the
- * utility has said about a failure. Only a listing shows whether the user is gone.
- */
-async function deleteUser(admin: HsmSession, target: Target, user: HsmUserRef): Promise<string[]> {
-  if (admin instanceof CmuSession) {
-    const line = `deleteUser ${user.type} ${user.name}`
-    const { prompt, text } = await admin.dialog.typeLine({ line }, [
-      'global',
-      'retryRollBackIgnore',
-    ])
-    if (prompt === 'global') return []
-    await admin.dialog.typeLine({ line: 'I' }, ['global'])
-    return nonBlankLines(text)
-  }
-  const command = `user delete --username ${user.name} --role ${toCliUser(user).role}`
-  const answer = await runQuery((admin as CliSession).dialog, target, command)
-  return answer.succeeded ? [] : [answer.text]
-}

@@ -4,6 +4,7 @@ import type { CliSession } from '../hsm/cloudhsm-cli/session.js'
 import type { Assumption } from './assumption.js'
 import { type HsmTestbed, requireDone, SEND } from './hsm-testbed.js'
 import {
+  assertHasSharedKeys,
   classesOf,
   createTestKeys,
   keyCommandsOf,
@@ -61,8 +62,7 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
         for (const key of shared)
           await keyCommandsOf(session).share(testbed.target, key, other.user, SEND)
       })
-      const usable = withoutPublicKeys(await listTestKeys(testbed, other))
-      assert.deepEqual(classesOf(usable), classesOf(shared))
+      await assertHasSharedKeys(testbed, other, testbed.target)
     },
   },
   {
@@ -84,6 +84,7 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
         }
       })
       const copies = await listTestKeys(testbed, owner, clone)
+      assert.deepEqual(classesOf(copies), TEST_KEY_CLASSES)
       assert.deepEqual(
         copies.map(({ reference }) => reference),
         originals.map(({ reference }) => reference),

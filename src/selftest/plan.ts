@@ -94,6 +94,11 @@ export function plannedTests({ hsmTests, secretTests, rehearsals }: SelftestPlan
   return [...hsmTests, ...secretTests, ...rehearsals]
 }
 
+/** Tells whether a plan's tests log in to the HSMs, and create users there. */
+export function changesHsms({ hsmTests }: SelftestPlan): boolean {
+  return hsmTests.some(({ isReadOnly }) => !isReadOnly)
+}
+
 /** Returns how many logins these tests of a plan make fail on purpose, at most. */
 export function countFailedLogins(
   { clusters, installation }: SelftestPlan,
@@ -120,7 +125,7 @@ export async function findClusters(
   return [first, ...others]
 }
 
-/** Returns the tests that `--only` names, with their prerequisites. */
+/** Returns the tests that `--only` names, with the prerequisites that come before them. */
 function selectTests(
   utility: UtilityName,
   only: readonly string[] | undefined,

@@ -8,10 +8,11 @@ import { Skip } from '../core/model/skip.js'
 import type { UtilityName } from '../core/model/utility.js'
 import { failBack } from '../dr/failback/failback.js'
 import { failOver } from '../dr/failover/failover.js'
-import { toPasswordSource } from '../family/settings/password-source.js'
+import { registerPassword } from '../family/settings/password-source.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import type { Target } from '../hsm/api/target.js'
 import { syncKeys } from '../key-sync/sync-keys.js'
+import { repairKind } from '../rotation/kinds/repair.js'
 import { rollbackKind } from '../rotation/kinds/rollback.js'
 import { rotationKind } from '../rotation/kinds/rotate.js'
 import { runChange } from '../rotation/run-change.js'
@@ -22,14 +23,14 @@ import { verifyUser } from '../users/verify-user.js'
 import { type Assumption, SkipTestError } from './assumption.js'
 import { assertCheckFinds, rehearse, toTestError } from './command-assertions.js'
 import type { FamilyTestbed } from './family-testbed.js'
-import { type HsmTestbed, NO_CLONE, withOtherPassword } from './hsm-testbed.js'
+import { NO_CLONE, withOtherPassword } from './hsm-testbed.js'
 import {
+  assertHasSharedKeys,
   classesOf,
   createTestKeys,
   listTestKeys,
   shareTestKeys,
   TEST_KEY_CLASSES,
-  withoutPublicKeys,
 } from './test-keys.js'
 
 /** The request of a command to whose plan a person says yes. */
@@ -62,6 +63,24 @@ const COMMON_REHEARSALS: readonly Assumption<FamilyTestbed>[] = [
       const previous = await createPlainFamily(testbed)
       await rotateFrom(testbed, previous)
       await rollBackTo(testbed, previous)
+    },
+  },
+  {
+    id: 'repair',
+    claim: 'repair restores a password or a user that was lost',
+    otherwise: "A repair or a failover can't mend an HSM that is out of sync.",
+    neededBy: ['change'],
+    failedLogins: (targets) => (secondHsmAmong(targets) ? 0 : 1),
+    async test(testbed) {
+      const { hsms } = testbed
+      const current = await rotateFrom(testbed, await createPlainFamily(testbed))
+      // CMU can delete the user on one HSM of a cluster. Only `syncUser` then brings it back.
+      const hsm = secondHsmAmong(hsms.targets)
+      if (hsm) await hsms.deleteUsers(hsm)
+      else await hsms.setPasswordByHand(withOtherPassword(current), hsms.targets.slice(-1))
+
+      await rehearse(runChange(await testbed.open(), repairKind(), CONFIRMED))
+      await testbed.assertApplicationsWork()
     },
   },
   {
@@ -104,7 +123,7 @@ const COMMON_REHEARSALS: readonly Assumption<FamilyTestbed>[] = [
     async test(testbed) {
       const next = withOtherPassword(await testbed.hsms.createUserEverywhere())
       await createFamilyWithoutUser(testbed)
-      const request = { ...CONFIRMED, user: next.user, password: toPasswordSource(next.password) }
+      const request = { ...CONFIRMED, user: next.user, password: registerPassword(next.password) }
       await rehearse(setPassword(await openClones(await testbed.open()), request))
       await testbed.hsms.assertAcceptedEverywhere(next)
     },
@@ -121,7 +140,7 @@ const COMMON_REHEARSALS: readonly Assumption<FamilyTestbed>[] = [
       await createFamilyWithoutUser(testbed)
       await copyFromFirstTarget(testbed, first)
       // With CloudHSM CLI, `users sync` never copies onto a user that exists.
-      if (!capabilitiesOf(hsms.dependencies.client.utility).copyReplacesPassword) return
+      if (!capabilitiesOf(hsms.client.utility).copyReplacesPassword) return
       const second = withOtherPassword(first)
       await hsms.setPasswordByHand(second, [hsms.target])
       await copyFromFirstTarget(testbed, second)
@@ -227,6 +246,11 @@ function createFamilyWithoutUser(testbed: FamilyTestbed): Promise<void> {
   return testbed.createFamily({ user, password: generatePassword() })
 }
 
+/** Returns a target that is the second HSM of its cluster. CloudHSM CLI has no such targets. */
+function secondHsmAmong(targets: readonly Target[]): Target | undefined {
+  return targets.find(({ clusterId }, index) => clusterId === targets[index - 1]?.clusterId)
+}
+
 /** Runs `rotate start`, confirms it, and returns the new credential. */
 async function rotateFrom(testbed: FamilyTestbed, previous: Credential): Promise<Credential> {
   await rehearse(runChange(await testbed.open(), rotationKind(), CONFIRMED))
@@ -264,7 +288,7 @@ async function countAcceptingTargets(
   const clones = await openClones(await testbed.open())
   const { logins, errors } = await verifyUser(clones, {
     user,
-    password: toPasswordSource(password),
+    password: registerPassword(password),
   })
   // A refusal in unknown words is among the errors, and counts like any other refusal here.
   const error = errors.find(({ code }) => code !== 'LOGIN_REFUSED')
@@ -277,13 +301,4 @@ async function copyFromFirstTarget(testbed: FamilyTestbed, credential: Credentia
   const request = { ...CONFIRMED, user: credential.user, from: testbed.hsms.target.id }
   await rehearse(syncUser(await openClones(await testbed.open()), request))
   await testbed.hsms.assertAcceptedEverywhere(credential)
-}
-
-async function assertHasSharedKeys(
-  hsms: HsmTestbed,
-  credential: Credential,
-  target: Target,
-): Promise<void> {
-  const keys = withoutPublicKeys(await listTestKeys(hsms, credential, target))
-  assert.deepEqual(classesOf(keys), ['private-key', 'secret-key'])
 }

@@ -3,8 +3,10 @@
 import { stringify } from 'yaml'
 import { getOrCreate, groupBy } from '../core/collections.js'
 import type { LockstepError } from '../core/errors/errors.js'
+import { isoTime } from '../core/io/clock.js'
 import type { Cluster, Hsm } from '../core/model/cluster.js'
 import type { UtilityName } from '../core/model/utility.js'
+import { formatDay } from '../core/text/format.js'
 import { MASK } from '../core/text/redactor.js'
 import { VERSION } from '../core/version.js'
 import { Transcript } from '../hsm/api/transcript.js'
@@ -38,6 +40,8 @@ const NAME = /(?<="(?:username|label)": ?")[^"]+|(?<=\b(?:CO|CU|AU|PCO) {2,40})\
 
 /** The first page of a report, which is for people. */
 interface ReportSummary {
+  /** The day on which the selftest has ended, in UTC. */
+  readonly date: string
   readonly simulated: boolean
   readonly utility: UtilityName
   readonly versions: Readonly<Record<'lockstep' | 'node' | 'utility' | 'hsm', string | null>>
@@ -133,6 +137,7 @@ export class Recording {
       .flatMap(({ printed }) => printed.match(NAME) ?? [])
     const testsByOutcome = [...groupBy(result.tests, ({ outcome }) => outcome)]
     return {
+      date: formatDay(isoTime(Date.now())),
       simulated,
       utility: installation.utility,
       versions: {

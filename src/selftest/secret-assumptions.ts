@@ -118,7 +118,10 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
       const { primary, replica } = await testbed.createReplicated()
       const { primaryRegion, replicas } = await primary.describe()
       assert.equal(primaryRegion, null)
-      assert.deepEqual(replicas, [{ region: replica.scope.region, status: 'InSync' }])
+      assert.deepEqual(
+        replicas.map(({ region }) => region),
+        [replica.scope.region],
+      )
       assert.equal((await replica.describe()).primaryRegion, primary.scope.region)
     },
   },

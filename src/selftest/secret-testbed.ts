@@ -9,7 +9,7 @@ import {
 } from '@aws-sdk/client-secrets-manager'
 import type { Aws, AwsScope } from '../aws/aws.js'
 import { awsError } from '../aws/errors.js'
-import { AwsSecret } from '../aws/secret.js'
+import { AwsSecret, READ_LAG_MS } from '../aws/secret.js'
 import { catchExpected, hasCode, LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
 import { systemClock } from '../core/io/clock.js'
 import type { Io } from '../core/io/io.js'
@@ -21,8 +21,6 @@ import { SkipTestError, type Testbed } from './assumption.js'
 /** The prefix of the names of all test secrets. */
 export const SECRET_PREFIX = 'lockstep-selftest/'
 
-/** The longest time by which a read may lag behind a write, as lockstep's promises assume. */
-const READ_LAG_MS = 5_000
 /** The wait until a new replica or policy has effect. AWS doesn't say how long that takes. */
 const PROPAGATION_MS = 60_000
 /** The wait until a secret no longer lists a former replica. Others have measured 40 to 90 s. */
@@ -98,6 +96,9 @@ export class SecretTestbed implements Testbed {
     const replica = new AwsSecret(this.aws, { ...scope, region }, primary.name)
     this.created.add(replica)
     await this.waiter.wait(PROPAGATION_MS)
+    const { replicas } = await primary.describe()
+    if (replicas.some(({ status }) => status !== 'InSync'))
+      throw new SkipTestError(`AWS hasn't replicated the test's secret to ${region}`)
     return { primary, replica }
   }
 
@@ -131,16 +132,18 @@ export class SecretTestbed implements Testbed {
 
   /** Deletes the secrets without a recovery window, and a primary before its former replica. */
   async cleanUp(): Promise<void> {
+    const errors: LockstepError[] = []
     for (const secret of this.created) {
       const error = await catchExpected(
         this.#delete(secret).catch(() => this.#deleteWithReplica(secret)),
       )
-      if (error) {
-        const leftovers = formatList([...this.created].map(({ label }) => label))
-        throw new LockstepError(error.code, error.text, `Delete ${leftovers}.`)
-      }
-      this.created.delete(secret)
+      if (error) errors.push(error)
+      else this.created.delete(secret)
     }
+    const [firstError] = errors
+    if (firstError === undefined) return
+    const leftovers = formatList([...this.created].map(({ label }) => label))
+    throw new LockstepError(firstError.code, firstError.text, `Delete ${leftovers}.`)
   }
 
   async #create(

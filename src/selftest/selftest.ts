@@ -17,7 +17,7 @@ import { type Assumption, CANCELED, runTest, type Testbed, type TestOutcome } fr
 import { FamilyTestbed } from './family-testbed.js'
 import { HsmTestbed, type TestbedDependencies, type TestClusters } from './hsm-testbed.js'
 import { judgeKilledSession, type KilledSession } from './killed-session.js'
-import { findClusters, type SelftestPlan } from './plan.js'
+import { changesHsms, findClusters, type SelftestPlan } from './plan.js'
 import { Recording } from './report.js'
 import { SecretsWaiter, SecretTestbed } from './secret-testbed.js'
 import { addVerdicts, type SelftestResult, type TestResult } from './verdict.js'
@@ -173,7 +173,7 @@ export class SelftestRun {
       aws,
       io,
     })
-    for (const cluster of clusters) await passwords.read(cluster)
+    if (changesHsms(this.plan)) for (const cluster of clusters) await passwords.read(cluster)
     return async ({ clusterId }) => {
       const cluster = clusters.find((candidate) => candidate.clusterId === clusterId)
       if (cluster === undefined) throw new Error(`${clusterId} isn't part of the plan`)

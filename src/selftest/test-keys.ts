@@ -1,5 +1,6 @@
 // Creates, lists and deletes the keys of a test. Only CloudHSM CLI can do that.
 
+import assert from 'node:assert/strict'
 import * as z from 'zod'
 import type { HsmUserRef } from '../core/model/hsm-user.js'
 import { findUser } from '../core/model/hsm-user.js'
@@ -11,7 +12,8 @@ import {
   type TokenKey,
 } from '../hsm/api/hsm-client.js'
 import type { Target } from '../hsm/api/target.js'
-import { type HsmTestbed, logInToTestbed, requireDone, runCli, SEND } from './hsm-testbed.js'
+import { type HsmTestbed, logInToTestbed, requireDone, SEND } from './hsm-testbed.js'
+import { runCli } from './utility-commands.js'
 
 const KEY_REFERENCES = z.object({
   matched_keys: z.array(z.object({ 'key-reference': z.string().regex(/^0x[\da-f]+$/i) })),
@@ -70,6 +72,16 @@ export async function shareTestKeys(
       requireDone(await keyCommandsOf(session).share(testbed.target, key, user, SEND))
   })
   return keys
+}
+
+/** Fails the test unless a user who doesn't own the test's keys can use them on a cluster. */
+export async function assertHasSharedKeys(
+  testbed: HsmTestbed,
+  credential: Credential,
+  target: Target,
+): Promise<void> {
+  const keys = withoutPublicKeys(await listTestKeys(testbed, credential, target))
+  assert.deepEqual(classesOf(keys), ['private-key', 'secret-key'])
 }
 
 /** Returns the keys that a user can use only if it owns them, or if they're shared with it. */

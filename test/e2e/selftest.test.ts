@@ -81,7 +81,7 @@ describe.each(UTILITIES)('with %s', (utility) => {
     expect(Math.max(...users.map(({ failures }) => failures))).toBe(1)
   })
 
-  test('a signal at any request to an HSM leaves nothing behind', async () => {
+  test('a signal at every 29th request to an HSM leaves nothing behind', async () => {
     const workspace = await openSelftestWorkspace(utility)
     const only = utility === 'cmu' ? 'logged-in' : 'alternate'
     let canceled = 0

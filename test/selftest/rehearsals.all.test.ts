@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
+import { TerminalIo } from '../../src/cli/terminal/terminal-io.js'
 import { UTILITIES } from '../../src/core/model/utility.js'
 import { FamilyFailover } from '../../src/dr/failover/family-failover.js'
 import { LoginGuard } from '../../src/family/logins/login-guard.js'
@@ -6,10 +7,12 @@ import type { UtilityResult } from '../../src/hsm/api/hsm-client.js'
 import { CliSession } from '../../src/hsm/cloudhsm-cli/session.js'
 import { CmuSession } from '../../src/hsm/cmu/session.js'
 import { TerminalDriver } from '../../src/hsm/pty/terminal-driver.js'
+import { SecretsWaiter } from '../../src/selftest/secret-testbed.js'
 import { inFakeTime } from '../harness/fake-time.js'
+import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { onHsmRequest, type RunningFleet } from '../harness/simulator.js'
-import { BOTH, listSecrets, openSelftestWorkspace } from './selftest-workspace.js'
+import { BOTH, listSecrets, openSelftestWorkspace, SELFTEST } from './selftest-workspace.js'
 
 afterAll(runUtilitiesInProcess())
 
@@ -106,16 +109,77 @@ test('a permission that a command lacks proves nothing, and no step names the th
 
 test("list-keys fails if a page doesn't begin at its --starting-token", async () => {
   const workspace = await openSelftestWorkspace('cloudhsm-cli')
-  const { send } = TerminalDriver.prototype
-  using _ = jest.spyOn(TerminalDriver.prototype, 'send').mockImplementation(function (
-    this: TerminalDriver<string>,
-    input,
-  ) {
-    send.call(this, { ...input, line: input.line.replace(/(?<=--starting-token )\d+/, '0') })
-  })
+  using _ = rewriteInput(/(?<=--starting-token )\d+/, '0')
   expect(await workspace.lastOutcome(`${BOTH} --only list-keys`)).toBe('failed')
   await workspace.expectNothingLeft()
 })
+
+test('a failure of a command that only the selftest sends proves nothing', async () => {
+  const workspace = await openSelftestWorkspace('cloudhsm-cli')
+  using _ = rewriteInput(/--private-attributes/, '--unknown')
+  expect(await workspace.lastOutcome(`${BOTH} --only alternate`)).toBe('inconclusive')
+  await workspace.expectNothingLeft()
+})
+
+test("a syncUser that can't restore a lost user makes repair unsafe", async () => {
+  const { sim, run } = await openSelftestWorkspace('cmu')
+  await sim.fault('refuse', '--operation', 'insert')
+  expect((await run(`${BOTH} --only repair`)).stdout).toMatch(/^rotate, repair.* not safe$/m)
+})
+
+test('a connection that is lost during a read ends only its own test', async () => {
+  const workspace = await openSelftestWorkspace('cloudhsm-cli')
+  await workspace.sim.fault('drop', '--operation', 'list-keys', '--nth', '1')
+  expect(await workspace.lastOutcome(`${BOTH} --only list-keys,check`)).toBe('passed')
+  expect(workspace.readReport()).toContain('inconclusive: list-keys')
+  await workspace.expectNothingLeft()
+})
+
+test('after a signal, a user whose creation has got no answer is named', async () => {
+  const { sim, run } = await openSelftestWorkspace('cloudhsm-cli')
+  await sim.fault('late', '--operation', 'create', '--ms', '600000')
+  using _ = onHsmRequest((operation) => {
+    if (operation === 'create') process.emit('SIGTERM', 'SIGTERM')
+  })
+  const { stdout } = await inFakeTime(() => run(`${BOTH} --only admin`))
+  expect(stdout).toMatch(/may still arrive.*delete selftest_/s)
+})
+
+test("if AWS can't list an HSM that a person has added, the users on it are named", async () => {
+  const { sim, host } = await openSelftestWorkspace('cloudhsm-cli')
+  using _ = jest
+    .spyOn(TerminalIo.prototype, 'askYesNo')
+    .mockResolvedValueOnce(true)
+    .mockImplementation(async () => {
+      await sim.fault('joining', '--cluster', 'cluster-aaaaaaaaaaa')
+      await sim.fault('expired-credentials')
+      return true
+    })
+  const { stdout } = await runOnFleet(host(), `${SELFTEST} ${BOTH} --only partial-login --json`)
+  expect(JSON.parse(stdout)).toMatchObject({
+    cleanUpErrors: [{ remedy: { instruction: expect.stringContaining('selftest_') } }],
+    chores: [{ instruction: expect.stringContaining('added an HSM') }],
+  })
+})
+
+test('a replica that AWS has failed to fill proves nothing', async () => {
+  const { sim, lastOutcome } = await openSelftestWorkspace('cloudhsm-cli')
+  using _ = jest.spyOn(SecretsWaiter.prototype, 'wait').mockImplementation(async (ms) => {
+    if (ms === 60_000) await sim.fault('replica-failed')
+  })
+  expect(await lastOutcome(`${BOTH} --only replica`)).toBe('skipped')
+})
+
+/** Changes what lockstep types, so that the utility seems to understand it differently. */
+function rewriteInput(pattern: RegExp, replacement: string): Disposable {
+  const { send } = TerminalDriver.prototype
+  return jest.spyOn(TerminalDriver.prototype, 'send').mockImplementation(function (
+    this: TerminalDriver<string>,
+    input,
+  ) {
+    send.call(this, { ...input, line: input.line.replace(pattern, replacement) })
+  })
+}
 
 async function findTestUser(sim: RunningFleet): Promise<string | undefined> {
   return /selftest_\w+/.exec(JSON.stringify(await sim.state()))?.[0]

@@ -9,6 +9,7 @@ import { withInterruptGuard } from '../../src/core/io/interrupt-guard.js'
 import { generatePassword } from '../../src/core/model/password.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
 import { LockstepCommand } from '../../src/core/steps/command.js'
+import { DEFAULT_CA_FILE } from '../../src/hsm/client-config/certificates.js'
 import { Dialog } from '../../src/hsm/common/dialog.js'
 import { openClient } from '../../src/hsm/open-client.js'
 import { HIDDEN_INPUT } from '../../src/hsm/pty/terminal-driver.js'
@@ -74,7 +75,7 @@ export async function expectReplay(report: SelftestReport): Promise<void> {
     const testbed = new HsmTestbed(dependencies, await dependencies.readClusters(), prefix)
     const { testOutcome } = await runTest(assumption, testbed, io)
     const replayResult = recorded.unexpectedInput
-      ? { outcome: 'diverged', typed: recorded.unexpectedInput }
+      ? { ...testOutcome, outcome: 'diverged', typed: recorded.unexpectedInput }
       : testOutcome
     if (replayResult.outcome !== outcome)
       throw new Error(
@@ -89,7 +90,7 @@ function writeHostConfig(clientConfig: string, listing: Listing | undefined): vo
     type: 'hsm1',
     cluster: {
       cluster_id: clusterId,
-      hsm_ca_file: '/dev/null',
+      hsm_ca_file: DEFAULT_CA_FILE,
       servers: hsms.map(({ eniIp }) => ({ hostname: eniIp, port: 2223, enable: true })),
     },
   }))

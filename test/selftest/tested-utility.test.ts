@@ -71,6 +71,11 @@ test('a rehearsal uses no hook, receiver, password, state or secret of lockstep.
   await expectNothingLeft()
 })
 
+test("--only connect doesn't read the admin's password", async () => {
+  const { run } = await openSelftestWorkspace('cmu')
+  expect((await run(`${BOTH} --only connect`, '')).exitCode).toBe(0)
+})
+
 /** Opens a workspace whose environment names no utility, so that only lockstep.yaml can. */
 async function openHostWithoutUtility() {
   const workspace = await openSelftestWorkspace('cmu')

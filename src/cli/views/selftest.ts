@@ -12,6 +12,7 @@ import type { ManualStep } from '../../selftest/hsm-testbed.js'
 import { describeKilledSession } from '../../selftest/killed-session.js'
 import {
   assumptionsOf,
+  changesHsms,
   countFailedLogins,
   plannedTests,
   type SelftestPlan,
@@ -61,7 +62,9 @@ export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): B
       usesHsms && ['Utility', programPath(installation.utility, installation.utilityPath)],
       usesHsms && [
         'HSMs',
-        `create and delete users, admins and keys named ${plan.prefix}* on ${formatList(clusters)}`,
+        changesHsms(plan)
+          ? `create and delete users, admins and keys named ${plan.prefix}* on ${formatList(clusters)}`
+          : `only read from ${formatList(clusters)}`,
       ],
       failedLogins > 0 && [
         'Logins',
@@ -91,7 +94,11 @@ export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): B
  */
 export function renderManualStep(step: ManualStep, { simulated }: SelftestPlan): Block[] {
   if (!simulated || !step.fault) return stepLines(step)
-  return ['In another terminal, run this:', `  lockstep-sim fault --dir sim ${step.fault}`]
+  return [
+    `On AWS, you would be told: ${step.instruction.replace(/:$/, '.')}`,
+    'On the simulator, run this in another terminal instead:',
+    `  lockstep-sim fault --dir sim ${step.fault}`,
+  ]
 }
 
 /** Returns the line for a test that has ended. The last screen sums up the skipped ones. */
@@ -110,7 +117,6 @@ export function renderSelftest(
   const remedies = withErrors
     .filter(({ outcome }) => outcome === 'inconclusive')
     .flatMap(({ error }) => error.remedy ?? [])
-  const lastStep = plan.simulated ? AFTER_SIMULATOR : reportStep(result, out)
   const rows = verdicts.map(({ group, safety }) => [
     COMMAND_GROUPS[group],
     paint(SAFETY_TONES[safety], safety),
@@ -137,7 +143,8 @@ export function renderSelftest(
     renderSteps(
       ...cleanUpErrors.map(({ remedy }) => remedy),
       ...(plan.simulated ? [] : result.chores),
-      ...(remedies.length > 0 ? remedies : [lastStep]),
+      ...remedies,
+      plan.simulated ? AFTER_SIMULATOR : reportStep(result, out),
     ),
   )
 }

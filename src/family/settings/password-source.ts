@@ -118,10 +118,11 @@ export function hideFromChildren(source: PasswordSource): PasswordSource {
 }
 
 /**
- * Returns a source for a password that lockstep has already, as the selftest needs for the commands
- * that it rehearses. It's a hidden variable from the start, so it never enters the environment.
+ * Keeps a password in memory until the process ends, and returns a source that reads it. The selftest
+ * needs that for the commands that it rehearses. The source is a hidden variable from the start, so
+ * the password never enters the environment.
  */
-export function toPasswordSource(password: Secret): PasswordSource {
+export function registerPassword(password: Secret): PasswordSource {
   const name = `LOCKSTEP_HIDDEN_${hiddenVariables.size}`
   hiddenVariables.set(name, password.reveal())
   return { kind: 'env', value: name }

@@ -392,6 +392,7 @@ export const RACES: readonly Scene[] = [
           ({ password } = await deployment.readPublished())
       })
       await deployment.run(line)
+      // A command that writes no state, such as `users verify`, can't be overtaken.
       if (password === '') return
       for (const { region } of [SOURCE, STANDBY]) {
         const secrets = new SecretsManager(accessTo(deployment.sim, region))
