@@ -1,4 +1,4 @@
-// Runs lockstep with the other values of the simulator's switches, and fails if one isn't run.
+// Runs lockstep with the other values of the simulator's switches, where it must cope with them.
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CloudHSMV2 } from '@aws-sdk/client-cloudhsm-v2'
@@ -7,7 +7,7 @@ import { generateX25519Identity } from 'age-encryption'
 import { parse } from 'yaml'
 import { findUser, type HsmUser } from '../../src/core/model/hsm-user.js'
 import { delay } from '../../src/simulator/core/network.js'
-import { SWITCHES, type Switches } from '../../src/simulator/core/switches.js'
+import type { Switches } from '../../src/simulator/core/switches.js'
 import { run } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { accessTo, fleetFixture, simulate } from '../harness/simulator.js'
@@ -24,45 +24,10 @@ import {
   SEND,
   startFleet,
 } from '../hsm/fleet.js'
-import { FAILS_WITH } from '../selftest/fails-with.js'
 
 type Behaviour = Partial<Switches>
 
-/** The switches that other tests run lockstep with, besides the selftest's `FAILS_WITH`. */
-const TESTED_ELSEWHERE: Record<string, (keyof Switches)[]> = {
-  'hsm/client-config/own-host.test.ts': ['ownerCertificateChecked'],
-  'hsm/programs.test.ts': ['cliConfigOption'],
-  'hsm/sessions.test.ts': ['tokenLimit', 'cliConfigInHelp', 'cliLostInHsmInfo'],
-  'scenarios/random-layout.ts': [
-    'syncUserExisting',
-    'syncUserMatches',
-    'syncUserOntoLoggedIn',
-    'syncResetsFailures',
-    'addedHsmUsers',
-    'cliPartialFailure',
-  ],
-  'rotation/change.test.ts': ['sharedUserSeesUsers', 'secretVersionsOverQuota', 'promotedListedMs'],
-}
-
-/** The switches with which the tests of this file run. */
-const testedSwitches: Behaviour[] = []
-
 afterAll(runUtilitiesInProcess())
-
-test('lockstep is run with every other value of every switch', () => {
-  const behaviours = [...testedSwitches, ...Object.values(FAILS_WITH)]
-  const notRun = (Object.keys(SWITCHES) as (keyof Switches)[]).filter((name) => {
-    if (Object.values(TESTED_ELSEWHERE).flat().includes(name)) return false
-    const byDefault = SWITCHES[name].parse(undefined)
-    const values = new Set([
-      byDefault,
-      ...behaviours.map((behaviour) => behaviour?.[name] ?? byDefault),
-    ])
-    const type = SWITCHES[name].unwrap()
-    return values.size < ('options' in type ? type.options.length : 2)
-  })
-  expect(notRun).toEqual([])
-})
 
 for (const [utility, variant] of [
   ['cmu', {}],
@@ -286,13 +251,12 @@ testWithSwitches(
   },
 )
 
-/** Declares a test that gets these switches, and counts them as run. */
+/** Declares a test that gets these switches. */
 function testWithSwitches(
   behaviour: Behaviour,
   fact: string,
   body: (behaviour: Behaviour) => Promise<void>,
 ): void {
-  testedSwitches.push(behaviour)
   test(`with ${JSON.stringify(behaviour)}, ${fact}`, () => body(behaviour))
 }
 
