@@ -1,6 +1,3 @@
-// Generates a merged client config, which lists the HSMs of all of a family's clones, and the
-// warnings that go with it.
-import { resolve } from 'node:path'
 import type { ClusterId } from '../core/ids.js'
 import {
   activeHsms,
@@ -24,6 +21,7 @@ import {
   checksKeyAvailability,
   newCliConfig,
   updatedCliConfig,
+  withAvailabilityCheck,
 } from '../hsm/client-config/cloudhsm-cli.js'
 import { type CmuDocument, mergedCmuConfig } from '../hsm/client-config/cmu.js'
 import {
@@ -33,9 +31,9 @@ import {
 } from '../hsm/client-config/entries.js'
 import type { ClientConfig, HostConfig } from '../hsm/client-config/host-config.js'
 import {
-  configPath,
   HSM_PORTS,
   type Installation,
+  isHostConfig,
   programPath,
   UTILITY_LOCATIONS,
 } from '../hsm/client-config/installation.js'
@@ -143,14 +141,14 @@ export function stepsToTry(
     case 'cloudhsm-cli': {
       // Leave out `--config` for the host's own file, because some versions of CloudHSM CLI read
       // only that file, and have no such option.
-      const hostPaths = [
-        UTILITY_LOCATIONS[config.utility].config,
-        resolve(configPath(config.utility, clientConfig)),
-      ]
-      const option = !hostPaths.includes(resolve(path)) && `--config ${shellQuote(path)}`
+      const option =
+        !isHostConfig(path, config.utility, clientConfig) && `--config ${shellQuote(path)}`
       const cluster = `--cluster-id ${servers[0]?.clusterId}`
       const command = ExternalCommand.of(program, 'interactive', option, cluster)
-      return [{ instruction: 'Try it with CloudHSM CLI:', command }]
+      const instruction = option
+        ? 'Try it with CloudHSM CLI:'
+        : 'If a command of lockstep has asked for this update, repeat that command. Otherwise, try the file:'
+      return [{ instruction, command }]
     }
   }
 }
@@ -174,29 +172,37 @@ function mergeForCmu(
 }
 
 function mergeForCli(
-  members: readonly RoutedClone[],
+  clones: readonly RoutedClone[],
   known: KnownClusters,
   options: GenerateOptions,
 ): GeneratedConfig {
-  const { base, isUpdate } = options
+  const { base, isUpdate, isForHost } = options
+  // An earlier update may have turned a check off for one cluster. Its clones must not inherit that.
+  const members = clones.map((clone) =>
+    isForHost && clone.entry.from !== 'own'
+      ? { ...clone, entry: withAvailabilityCheck(clone.entry) }
+      : clone,
+  )
   const oldDocument = base.content?.utility === 'cloudhsm-cli' ? base.content.document : undefined
   const document =
     isUpdate && oldDocument
       ? updatedCliConfig(members, known, oldDocument)
       : newCliConfig(members, oldDocument)
+  // Without `--config`, lockstep can list a single HSM's keys only if the host's own config allows it.
   const singleHsmIds = members
-    .filter(
-      ({ hsms, entry }) => options.isForHost && hsms.length === 1 && checksKeyAvailability(entry),
-    )
+    .filter(({ hsms }) => isForHost && hsms.length === 1)
+    .map(({ clusterId }) => clusterId)
+  const uncheckedIds = members
+    .filter(({ hsms, entry }) => isForHost && (hsms.length === 1 || !checksKeyAvailability(entry)))
     .map(({ clusterId }) => clusterId)
   return {
     config: { utility: 'cloudhsm-cli', document: allowingOneHsm(document, singleHsmIds) },
     servers: serversOf(members),
     warnings: [
       ...cliWarnings(document, options),
-      ...singleHsmIds.map(
+      ...uncheckedIds.map(
         (id) =>
-          `${id} gets disable_key_availability_check, so that CloudHSM CLI can list the keys of its one HSM. Remove that once it has two.`,
+          `${id} has disable_key_availability_check, which allows keys that exist on only one HSM. lockstep needs that only while the cluster has a single HSM.`,
       ),
     ],
   }

@@ -1,6 +1,5 @@
 import { constants, existsSync } from 'node:fs'
 import { copyFile } from 'node:fs/promises'
-import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
 import { type Message, throwIfInterrupted } from '../core/errors/errors.js'
@@ -20,7 +19,11 @@ import {
   readHostConfig,
   requireUtility,
 } from '../hsm/client-config/host-config.js'
-import { chooseUtility, configPath, type Installation } from '../hsm/client-config/installation.js'
+import {
+  chooseUtility,
+  type Installation,
+  isHostConfig,
+} from '../hsm/client-config/installation.js'
 import { type GeneratedConfig, generateConfig } from './generate-config.js'
 
 /** The flags of `config generate`. */
@@ -116,9 +119,7 @@ async function generateForRequest(
     (await readHostConfig(utility, utility === defaultUtility ? installation : {}))
   requireUtility(base, utility)
 
-  // Only the names are compared, because `client-config` isn't read if `--cluster` is given.
-  const isForHost =
-    basename(out ?? basePath ?? '') === basename(configPath(utility, installation.clientConfig))
+  const isForHost = isHostConfig(out ?? basePath ?? '', utility, installation.clientConfig)
   const options = {
     utility,
     base,

@@ -7,6 +7,7 @@ import type { ClusterId } from '../../src/core/ids.js'
 import { type AnyCommand, formatCommand } from '../../src/core/steps/command.js'
 import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
 import { clusterTarget } from '../../src/hsm/api/target.js'
+import { checksKeyAvailability } from '../../src/hsm/client-config/cloudhsm-cli.js'
 import { parseHostConfig } from '../../src/hsm/client-config/host-config.js'
 import { describeRequiredHostConfig } from '../../src/hsm/cloudhsm-cli/host-config-fallback.js'
 import { rewriteStep } from '../../src/hsm/cloudhsm-cli/rewrite-step.js'
@@ -55,6 +56,35 @@ test('if the utility does not find a new HSM, the error leads to the same rewrit
   await host.sim.fault('added', '--cluster', B)
   await host.rewriteAfter('users:list')
   expect(await host.run('users:list')).toMatchObject({ exitCode: 0 })
+})
+
+test.each([
+  true,
+  false,
+])("a leaving HSM isn't counted for a new one, with discovery %s", async (cliDiscovery) => {
+  await using host = await openHost({ switches: { cliDiscovery } })
+  await host.rewriteAfter('check')
+  const leaving = (await host.sim.state()).hsms.find(({ clusterId }) => clusterId === B)?.hsmId
+  await host.sim.fault('added', '--cluster', B)
+  await host.sim.fault('degraded', '--hsm', String(leaving), '--state', 'DELETE_IN_PROGRESS')
+  if (!cliDiscovery) await host.rewriteAfter('rotate:start --yes')
+  expect(await host.run('rotate:start --yes')).toMatchObject({ exitCode: 0 })
+  const { hsms } = await host.sim.check('CU:app', 'TEST-old-1')
+  expect(hsms.filter(({ hsmId, match }) => match && hsmId !== leaving)).toEqual([])
+})
+
+test("only the host's own entry for a single HSM loses the key availability check", async () => {
+  await using host = await openHost()
+  const skipped = (await host.sim.state()).hsms[0]?.hsmId
+  async function generate(path: string, flags: string): Promise<boolean[]> {
+    await host.run(`config:generate --out ${path} ${flags}`)
+    return parseHostConfig(path, await readFile(path, 'utf8')).entries.map(checksKeyAvailability)
+  }
+  await mkdir(join(host.sim.dir, 'app'))
+  const otherPath = join(host.sim.dir, 'app', 'cloudhsm-cli.cfg')
+  expect(await generate(otherPath, `--skip ${skipped}`)).toEqual([true, true])
+  expect(await generate(host.configPath, `--skip ${skipped},eu-west-1`)).toEqual([false])
+  expect(await generate(host.configPath, 'pay')).toEqual([false, true])
 })
 
 test.each([

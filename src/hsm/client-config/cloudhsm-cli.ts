@@ -82,6 +82,13 @@ export function checksKeyAvailability({ settings }: ConfigEntry): boolean {
   return Object(settings['options']).disable_key_availability_check !== true
 }
 
+/** Returns an entry that leaves the key availability check on. */
+export function withAvailabilityCheck<Entry extends ConfigEntry>(entry: Entry): Entry {
+  if (checksKeyAvailability(entry)) return entry
+  const options = { ...Object(entry.settings['options']), disable_key_availability_check: false }
+  return { ...entry, settings: { ...entry.settings, options } }
+}
+
 /** Returns a copy of a client config in which these clusters have no key availability check. */
 export function allowingOneHsm(document: CliDocument, clusterIds: readonly string[]): CliDocument {
   const clusters = document.clusters.map((element) =>

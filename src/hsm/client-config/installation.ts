@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { LockstepError } from '../../core/errors/errors.js'
 import { type Cluster, formatCluster } from '../../core/model/cluster.js'
 import type { UtilityName } from '../../core/model/utility.js'
@@ -47,6 +48,12 @@ export function programPath(utility: UtilityName, setting?: string): string {
 export function configPath(utility: UtilityName, setting?: string): string {
   const { configVariable, config } = UTILITY_LOCATIONS[utility]
   return process.env[configVariable] || setting || config
+}
+
+/** Tells whether a file is the host's client config. `setting` is as for `configPath`. */
+export function isHostConfig(path: string, utility: UtilityName, setting?: string): boolean {
+  const hostPaths = [UTILITY_LOCATIONS[utility].config, resolve(configPath(utility, setting))]
+  return hostPaths.includes(resolve(path))
 }
 
 /** Tells whether this host has a utility's program. */

@@ -111,9 +111,10 @@ export class CliClient implements HsmClient {
     for (const { clusterId } of targets) requireOneWord(clusterId)
     const program = await this.#inspect()
     const [position] = this.#configPositions
+    const readsHostConfig = position === undefined
     // Without `--config`, the program reads the host's file as it is now, and so must the check.
-    const host = position === undefined ? await readHostConfig(this.utility, options) : this.host
-    if (position === undefined) await this.#fallback.requireEntries(host, targets)
+    const host = readsHostConfig ? await readHostConfig(this.utility, options) : this.host
+    if (readsHostConfig) await this.#fallback.requireEntries(host, targets)
     const start = {
       program,
       position,
@@ -137,7 +138,7 @@ export class CliClient implements HsmClient {
       const isRetryable = error instanceof HsmFailure && TRANSIENT_FAILURES.includes(error.kind)
       if (restarts === 0 || !wasQuick || !isRetryable) {
         const failure = explainFailedStart(error, start.targets, options)
-        throw position === undefined ? this.#fallback.explainStart(failure, host, targets) : failure
+        throw readsHostConfig ? this.#fallback.explainStart(failure, host, targets) : failure
       }
       await systemClock.wait(RESTART_PAUSE_MS * (1 + Math.random()), signal)
       return this.open(targets, signal, restarts - 1)
@@ -157,8 +158,14 @@ export class CliClient implements HsmClient {
         throw (await this.#explainStart(start, dialog)) ?? error
       })
       const connectedHsms = new ConnectedHsms(dialog)
-      for (const target of start.targets) await connectedHsms.connect(target)
-      if (start.position !== undefined) {
+      const readsHostConfig = start.position === undefined
+      for (const target of start.targets) {
+        const expectedCount = readsHostConfig
+          ? await this.#fallback.countExpectedHsms(start.host, target)
+          : target.hsms.length
+        await connectedHsms.connect(target, expectedCount)
+      }
+      if (!readsHostConfig) {
         // The first session tests whether `--config` is ignored, and the others share the result.
         // If the test throws, the next session repeats it.
         const detect = () => this.#detectIgnoredConfig(start, performance.now() - startedAt)
@@ -169,9 +176,7 @@ export class CliClient implements HsmClient {
         }
       }
       return new CliSession(dialog, connectedHsms, start.program, (error, target) =>
-        start.position === undefined
-          ? this.#fallback.explainKeyList(error, start.host, target)
-          : error,
+        readsHostConfig ? this.#fallback.explainKeyList(error, start.host, target) : error,
       )
     } catch (error) {
       await dialog.close()

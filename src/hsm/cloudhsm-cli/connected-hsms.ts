@@ -48,13 +48,14 @@ export class ConnectedHsms {
    *
    * The count can't tell which HSMs are connected. If a person skips an HSM that is running, it may
    * be counted in place of a required HSM whose port is open, but which doesn't answer.
+   * @param expectedCount how many HSMs the program must be connected to
    * @throws {HsmFailure}
    */
-  connect(target: Target): Promise<void> {
-    return this.dialog.read([target], () => this.#connect(target))
+  connect(target: Target, expectedCount = target.hsms.length): Promise<void> {
+    return this.dialog.read([target], () => this.#connect(target, expectedCount))
   }
 
-  async #connect(target: Target, pausesMs = JOIN_PAUSES_MS): Promise<void> {
+  async #connect(target: Target, expectedCount: number, pausesMs = JOIN_PAUSES_MS): Promise<void> {
     const answer = await runQuery(this.dialog, target, HSM_INFO)
     if (!answer.succeeded) throw await explainConnectFailure(this.dialog, answer.text, [target])
     const serials = parseHsmInfo(answer.data)
@@ -66,12 +67,12 @@ export class ConnectedHsms {
         ? await this.dialog.findUnreachable([target])
         : null
     if (unreachable !== null) throw unreachable
-    if (serials.length < hsms.length) {
+    if (serials.length < expectedCount) {
       const [pauseMs, ...laterPausesMs] = pausesMs
-      const message = `The utility is connected to only ${serials.length} of the cluster's ${hsms.length} HSMs.`
+      const message = `The utility is connected to only ${serials.length} of the cluster's ${expectedCount} HSMs.`
       if (pauseMs === undefined) throw this.dialog.failure('not-responding', message, [target])
       await systemClock.wait(pauseMs, this.dialog.options.signal)
-      return this.#connect(target, laterPausesMs)
+      return this.#connect(target, expectedCount, laterPausesMs)
     }
     this.#requireNoExtraHsms(target, serials)
     this.#serials.set(target.id, serials)

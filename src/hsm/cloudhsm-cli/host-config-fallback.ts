@@ -1,7 +1,6 @@
 // If CloudHSM CLI doesn't take `--config`, it reads only the host's client config, which lockstep
 // doesn't change by itself. This file decides whether that config will do.
 
-import { getOrCreate } from '../../core/collections.js'
 import { type Detail, LockstepError, Message } from '../../core/errors/errors.js'
 import { formatCluster, hasAddress, otherClustersAt } from '../../core/model/cluster.js'
 import { mayReplace } from '../../core/os/files.js'
@@ -43,8 +42,8 @@ export function describeRequiredHostConfig(path: string): Message {
  * `CLIENT_CONFIG_UNUSABLE`, with the command that rewrites the file.
  */
 export class HostConfigFallback {
-  /** The result of `tryConnection` for each address. It's kept, since a dead address takes seconds. */
-  readonly #connections = new Map<string, Promise<string | null>>()
+  /** The addresses that haven't answered. They aren't tried again, since that can take seconds. */
+  readonly #deadAddresses = new Set<string>()
 
   constructor(private readonly options: ClientOptions) {}
 
@@ -64,6 +63,19 @@ export class HostConfigFallback {
       if (foreign !== undefined)
         throw this.#error(host, target, `Its address ${foreign} may lead to another cluster.`)
     }
+  }
+
+  /**
+   * Returns how many HSMs a session must reach. That is more than the target's own if its entry lacks
+   * one of those, but lists a skipped or leaving HSM that still answers. A program that doesn't
+   * find the missing HSM would otherwise have the right count with the wrong HSMs.
+   */
+  async countExpectedHsms(host: HostConfig, target: Target): Promise<number> {
+    const hostnames = hostnamesOf(host, target)
+    if (listsAll(hostnames, target)) return target.hsms.length
+    const others = hostnames.filter((hostname) => !isAddressOf(target, hostname))
+    const answers = await Promise.all(others.map((hostname) => this.#answers(hostname)))
+    return target.hsms.length + answers.filter(Boolean).length
   }
 
   /** Returns the error for a failed start, which blames the file if a target's entry is outdated. */
@@ -100,12 +112,17 @@ export class HostConfigFallback {
     for (const hostname of hostnames) {
       if (otherClustersAt(hostname, clusterId, listed).length > 0) return hostname
       if (cluster?.hsms.some((hsm) => hasAddress(hsm, hostname))) continue
-      const connect = () => tryConnection(hostname, HSM_PORTS['cloudhsm-cli'])
-      const fault = await getOrCreate(this.#connections, hostname, connect)
-      if (fault === null) answering.push(hostname)
+      if (await this.#answers(hostname)) answering.push(hostname)
     }
     // An HSM that AWS is deleting may still answer. Its address isn't known, so it's only counted.
     return answering.length > (cluster?.leavingHsmIds?.length ?? 0) ? answering[0] : undefined
+  }
+
+  async #answers(hostname: string): Promise<boolean> {
+    if (this.#deadAddresses.has(hostname)) return false
+    const fault = await tryConnection(hostname, HSM_PORTS['cloudhsm-cli'])
+    if (fault !== null) this.#deadAddresses.add(hostname)
+    return fault === null
   }
 
   #error(host: HostConfig, target: Target, ...details: readonly Detail[]): LockstepError {
@@ -131,8 +148,11 @@ function isAddressOf({ hsms }: Target, hostname: string): boolean {
   return hsms.some((hsm) => hasAddress(hsm, hostname))
 }
 
+function listsAll(hostnames: readonly string[], { hsms }: Target): boolean {
+  return hsms.every((hsm) => hostnames.some((hostname) => hasAddress(hsm, hostname)))
+}
+
 /** Tells whether `hostnames` has every HSM of a target, and nothing else. */
 function listsExactly(hostnames: readonly string[], target: Target): boolean {
-  const hasAll = target.hsms.every((hsm) => hostnames.some((name) => hasAddress(hsm, name)))
-  return hasAll && hostnames.every((hostname) => isAddressOf(target, hostname))
+  return listsAll(hostnames, target) && hostnames.every((hostname) => isAddressOf(target, hostname))
 }

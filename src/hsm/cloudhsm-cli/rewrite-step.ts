@@ -1,6 +1,7 @@
 // Builds the `config generate` that brings the host's own client config up to date. It must work as
 // pasted, above all in an outage, so it asks AWS only for what this run has just been able to list.
 
+import { statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import type { HsmId } from '../../core/ids.js'
@@ -11,6 +12,7 @@ import { mayReplace } from '../../core/os/files.js'
 import { type FlagsOf, LockstepCommand } from '../../core/steps/command.js'
 import type { Step } from '../../core/steps/step.js'
 import { shellQuote } from '../../core/text/format.js'
+import { tryOrNull } from '../../core/try-or-null.js'
 import type { ClientOptions } from '../api/hsm-client.js'
 import type { Target } from '../api/target.js'
 import type { HostConfig } from '../client-config/host-config.js'
@@ -38,9 +40,13 @@ export function rewriteStep(
   const selection = familyInFile
     ? skipOtherMembers(familyInFile.members, clusters, target)
     : nameExactly(clusters, target)
-  // `config generate` asks nothing, so the step names its cost.
-  const cost =
-    entries.length === 1 ? '. If it gets a second cluster, your own scripts need --cluster-id' : ''
+  // `config generate` asks nothing, so the step names its costs.
+  const caveats = [
+    entries.length === 1 && 'If it gets a second cluster, your own scripts need --cluster-id',
+    target.hsms.length === 1 && "This turns off AWS's check that each key is on two HSMs",
+    !familyInFile && clusters.length === 1 && 'Naming the cluster twice leaves its clones out',
+  ]
+  const cost = caveats.map((sentence) => (sentence ? `. ${sentence}` : '')).join('')
   if (mayReplace(path)) {
     return {
       instruction: `Update the host's client config, and then try again${cost}:`,
@@ -50,12 +56,19 @@ export function rewriteStep(
 
   // lockstep itself doesn't run under sudo, which would drop this account's PATH and AWS credentials.
   const draft = shellQuote(mayReplace(DRAFT) ? DRAFT : join(homedir(), DRAFT))
-  const install = `> ${draft} && sudo install --backup=numbered -m 644 ${draft} ${shellQuote(path)}`
+  const install = `> ${draft} && sudo install --backup=numbered ${permissionFlags(path)} ${draft} ${shellQuote(path)}`
   const flags = { ...selection, utility, base: content !== null && path }
   return {
     instruction: `Update the host's client config, which needs root, and then try again${cost}:`,
     command: new LockstepCommand('config generate', flags, args, install),
   }
+}
+
+/** Returns the flags with which `install` keeps a file's mode, owner and group. */
+function permissionFlags(path: string): string {
+  const { mode = 0o644, uid = 0, gid = 0 } = tryOrNull(() => statSync(path)) ?? {}
+  const owner = uid === 0 && gid === 0 ? '' : ` -o ${uid} -g ${gid}`
+  return `-m ${(mode & 0o777).toString(8)}${owner}`
 }
 
 /** Tells whether `config generate` accepts a cluster, once its inactive HSMs are skipped. */

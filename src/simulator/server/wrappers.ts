@@ -47,6 +47,10 @@ export function writeWrappers(dir: string, simulator: Simulator, hostAddress: st
       LOCKSTEP_CMU: managementUtility,
       LOCKSTEP_CLOUDHSM_CLI: cloudhsmCli,
       [CONFIG_VARIABLE]: cliConfigPath,
+      // Otherwise lockstep would ask a person to write simulated clusters into the real config.
+      ...(!simulator.fleet.switches.cliConfigOption && {
+        LOCKSTEP_CLOUDHSM_CLI_CONFIG: cliConfigPath,
+      }),
     },
     files: [settingsPath, cliConfigPath, managementUtility, cloudhsmCli],
   }
