@@ -177,9 +177,9 @@ function mergeForCli(
   options: GenerateOptions,
 ): GeneratedConfig {
   const { base, isUpdate, isForHost } = options
-  // An earlier update may have turned a check off for one cluster. Its clones must not inherit that.
+  // An earlier update may have turned a check off for a single HSM. A larger clone must not inherit that.
   const members = clones.map((clone) =>
-    isForHost && clone.entry.from !== 'own'
+    clone.hsms.length > 1 && clone.entry.from !== 'own'
       ? { ...clone, entry: withAvailabilityCheck(clone.entry) }
       : clone,
   )
@@ -193,7 +193,9 @@ function mergeForCli(
     .filter(({ hsms }) => isForHost && hsms.length === 1)
     .map(({ clusterId }) => clusterId)
   const uncheckedIds = members
-    .filter(({ hsms, entry }) => isForHost && (hsms.length === 1 || !checksKeyAvailability(entry)))
+    .filter(
+      ({ clusterId, entry }) => singleHsmIds.includes(clusterId) || !checksKeyAvailability(entry),
+    )
     .map(({ clusterId }) => clusterId)
   return {
     config: { utility: 'cloudhsm-cli', document: allowingOneHsm(document, singleHsmIds) },

@@ -1,5 +1,6 @@
 import { constants, existsSync } from 'node:fs'
 import { copyFile } from 'node:fs/promises'
+import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
 import { type Message, throwIfInterrupted } from '../core/errors/errors.js'
@@ -21,6 +22,7 @@ import {
 } from '../hsm/client-config/host-config.js'
 import {
   chooseUtility,
+  configPath,
   type Installation,
   isHostConfig,
 } from '../hsm/client-config/installation.js'
@@ -119,7 +121,12 @@ async function generateForRequest(
     (await readHostConfig(utility, utility === defaultUtility ? installation : {}))
   requireUtility(base, utility)
 
-  const isForHost = isHostConfig(out ?? basePath ?? '', utility, installation.clientConfig)
+  const path = out ?? basePath ?? ''
+  // With `--cluster`, the `client-config` of lockstep.yaml isn't read, so only the name can tell.
+  const isForHost =
+    'settings' in selection
+      ? isHostConfig(path, utility, installation.clientConfig)
+      : basename(path) === basename(configPath(utility))
   const options = {
     utility,
     base,

@@ -70,7 +70,7 @@ const COMMON_REHEARSALS: readonly Assumption<FamilyTestbed>[] = [
     claim: 'repair restores a password or a user that was lost',
     otherwise: "A repair or a failover can't mend an HSM that is out of sync.",
     neededBy: ['change'],
-    failedLogins: (targets) => (secondHsmAmong(targets) ? 0 : 1),
+    failedLogins: () => 1,
     async test(testbed) {
       const { hsms } = testbed
       const current = await rotateFrom(testbed, await createPlainFamily(testbed))

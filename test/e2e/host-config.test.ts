@@ -84,6 +84,7 @@ test("only the host's own entry for a single HSM loses the key availability chec
   const otherPath = join(host.sim.dir, 'app', 'cloudhsm-cli.cfg')
   expect(await generate(otherPath, `--skip ${skipped}`)).toEqual([true, true])
   expect(await generate(host.configPath, `--skip ${skipped},eu-west-1`)).toEqual([false])
+  expect(await generate(join(host.sim.dir, 'new.cfg'), 'pay')).toEqual([false, true])
   expect(await generate(host.configPath, 'pay')).toEqual([false, true])
 })
 

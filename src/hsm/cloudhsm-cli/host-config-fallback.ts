@@ -42,7 +42,10 @@ export function describeRequiredHostConfig(path: string): Message {
  * `CLIENT_CONFIG_UNUSABLE`, with the command that rewrites the file.
  */
 export class HostConfigFallback {
-  /** The addresses that haven't answered. They aren't tried again, since that can take seconds. */
+  /**
+   * The addresses that haven't answered. They aren't tried again, since that can take seconds. So
+   * `countExpectedHsms` overlooks a skipped HSM that recovers during the run.
+   */
   readonly #deadAddresses = new Set<string>()
 
   constructor(private readonly options: ClientOptions) {}

@@ -40,10 +40,12 @@ export function rewriteStep(
   const selection = familyInFile
     ? skipOtherMembers(familyInFile.members, clusters, target)
     : nameExactly(clusters, target)
+  const hasSingleHsm =
+    target.hsms.length === 1 || clusters.some((cluster) => activeHsms(cluster).length === 1)
   // `config generate` asks nothing, so the step names its costs.
   const caveats = [
     entries.length === 1 && 'If it gets a second cluster, your own scripts need --cluster-id',
-    target.hsms.length === 1 && "This turns off AWS's check that each key is on two HSMs",
+    hasSingleHsm && "This turns off AWS's check that each key is on two HSMs",
     !familyInFile && clusters.length === 1 && 'Naming the cluster twice leaves its clones out',
   ]
   const cost = caveats.map((sentence) => (sentence ? `. ${sentence}` : '')).join('')
