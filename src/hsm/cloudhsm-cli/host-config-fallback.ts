@@ -4,25 +4,15 @@
 import { type Detail, LockstepError, Message } from '../../core/errors/errors.js'
 import { formatCluster, hasAddress, otherClustersAt } from '../../core/model/cluster.js'
 import { mayReplace } from '../../core/os/files.js'
-import { type ClientOptions, HsmFailure, type HsmFailureKind } from '../api/hsm-client.js'
+import { type ClientOptions, HsmFailure } from '../api/hsm-client.js'
 import type { Target } from '../api/target.js'
 import { tryConnection } from '../client-config/addresses.js'
 import { checksKeyAvailability } from '../client-config/cloudhsm-cli.js'
 import type { ConfigEntry } from '../client-config/entries.js'
 import type { HostConfig } from '../client-config/host-config.js'
 import { HSM_PORTS } from '../client-config/installation.js'
+import { mayBeCausedByConfig } from '../common/routes.js'
 import { rewriteStep } from './rewrite-step.js'
-
-/**
- * How a start fails if the program doesn't find the HSMs that its config lacks, or gives up at an
- * address that no longer answers. With each, the required HSMs' ports accept connections.
- */
-const OUTDATED_CONFIG_FAILURES: readonly HsmFailureKind[] = [
-  'not-responding',
-  'disconnected',
-  'turned-away',
-  'not-understood',
-]
 
 /**
  * Returns the warning that this host's client config will have to be rewritten, and whether that
@@ -83,8 +73,7 @@ export class HostConfigFallback {
 
   /** Returns the error for a failed start, which blames the file if a target's entry is outdated. */
   explainStart(error: unknown, host: HostConfig, targets: readonly Target[]): unknown {
-    if (!(error instanceof HsmFailure) || !OUTDATED_CONFIG_FAILURES.includes(error.kind))
-      return error
+    if (!mayBeCausedByConfig(error)) return error
     const outdated = targets.find((target) => !listsExactly(hostnamesOf(host, target), target))
     return outdated ? this.#error(host, outdated, ...error.text.details) : error
   }

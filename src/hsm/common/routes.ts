@@ -84,15 +84,18 @@ function networkRemedy(port: number, securityGroup = "the cluster's security gro
 }
 
 /**
- * The failures that a bad certificate can cause. The utilities' messages for a bad certificate are
- * mostly unknown, so the output can't show whether that was the cause.
+ * Tells whether a start may have failed because of a bad certificate or an outdated address. The
+ * utilities' messages for those are mostly unknown, so the output can't show whether it has.
  */
-const POSSIBLE_CERTIFICATE_FAILURES: readonly HsmFailureKind[] = [
-  'not-responding',
-  'disconnected',
-  'turned-away',
-  'not-understood',
-]
+export function mayBeCausedByConfig(error: unknown): error is HsmFailure {
+  const kinds: HsmFailureKind[] = [
+    'not-responding',
+    'disconnected',
+    'turned-away',
+    'not-understood',
+  ]
+  return error instanceof HsmFailure && kinds.includes(error.kind)
+}
 
 /**
  * Returns the error to throw for a session that didn't open. If a bad certificate on this host
@@ -104,8 +107,7 @@ export function explainFailedStart(
   targets: readonly RoutedTarget[],
   options: ClientOptions,
 ): unknown {
-  if (!(error instanceof HsmFailure) || !POSSIBLE_CERTIFICATE_FAILURES.includes(error.kind))
-    return error
+  if (!mayBeCausedByConfig(error)) return error
   for (const { clusterId, entry } of targets) {
     const cluster = options.listedClusters().find((candidate) => candidate.clusterId === clusterId)
     const fault = findCertificateFault(entry, cluster, Date.now())
