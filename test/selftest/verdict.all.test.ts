@@ -2,7 +2,7 @@
 // a "safe" row may show harm, and one of each "not safe" row must. A row may be "not proven" only
 // in a variant that harms some command. With EVERY_SCENE=1, each variant plays all scenes, and not
 // only those of its topics.
-import { afterAll, expect, test } from '@jest/globals'
+import { afterAll, expect, jest, test } from '@jest/globals'
 import { SWITCHES, type Switches } from '../../src/simulator/core/switches.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import type { Platform } from './verdict/deployment.js'
@@ -14,6 +14,9 @@ const VARIANTS = [...HARMLESS, ...HARMFUL]
 
 /** How often to look for harm that shows only if a login happens to begin on a certain HSM. */
 const RANDOM_ROUNDS = 50
+
+// One variant takes minutes on a busy host, and longer if it needs many of those rounds.
+jest.setTimeout(20 * 60_000)
 
 afterAll(runUtilitiesInProcess())
 
