@@ -1,3 +1,5 @@
+// Generates a merged client config, which lists the HSMs of all of a family's clones, and the
+// warnings that go with it.
 import type { ClusterId } from '../core/ids.js'
 import {
   activeHsms,

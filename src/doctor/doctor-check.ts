@@ -50,13 +50,12 @@ export async function runCheck(
   const outcome = await catchExpected(work)
   if (outcome instanceof LockstepError) return failedCheck(topic, region, outcome)
   const checked = typeof outcome === 'string'
-  const message = checked ? outcome : outcome.unchecked
   return {
     topic,
     region,
     code: null,
     checked,
-    message: typeof message === 'string' ? new Message(message) : message,
+    message: Message.from(checked ? outcome : outcome.unchecked),
     remedy: null,
   }
 }

@@ -5,6 +5,7 @@ import * as z from 'zod'
 import type { HsmUserRef } from '../core/model/hsm-user.js'
 import { findUser } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
+import { isPublicKey } from '../family/keys/keys.js'
 import {
   type HsmSession,
   type KeyCommands,
@@ -86,7 +87,7 @@ export async function assertHasSharedKeys(
 
 /** Returns the keys that a user can use only if it owns them, or if they're shared with it. */
 export function withoutPublicKeys(keys: readonly TokenKey[]): TokenKey[] {
-  return keys.filter(({ keyClass }) => keyClass !== 'public-key')
+  return keys.filter((key) => !isPublicKey(key))
 }
 
 /** Returns the class of each key, such as `secret-key`. */
