@@ -53,6 +53,16 @@ families:
 
 const COMMENT_COLUMN = 30
 
+/** The key, the value and the comment of each hook. */
+const HOOK_EXAMPLES = [
+  ['before-change', './stop-apps', 'stops the applications in $LOCKSTEP_REGION'],
+  ['after-change', './start-apps', 'starts them (see docs/applications.md)'],
+] as const
+const ALTERNATE_HOOK_EXAMPLES = [
+  ['before-change', './stop-apps', 'runs only if a change needs downtime'],
+  ['after-change', './roll-out', 'replaces the applications gradually'],
+] as const
+
 /**
  * Finds a group of clones, and writes it as a family to a new or existing lockstep.yaml.
  * @param check throws if the new family must not be written
@@ -201,7 +211,10 @@ function formatClusters({ clusters, cold }: ChosenClusters): string[] {
   return lines
 }
 
-/** Returns the lines for the flags, and for the usual keys that the file's `defaults` don't set. */
+/**
+ * Returns the lines for the flags, and for the usual keys that the file's `defaults` don't set. A
+ * key whose value `init` can't know is an example in a comment, so removing its `# ` turns it on.
+ */
 function formatSettings(
   { name, users, state, secret, alternate }: NewFamily,
   fileText: string,
@@ -233,10 +246,14 @@ function formatSettings(
   const lines = keys.flatMap(([key, value, comment]) =>
     value ? withComment(`${key}: ${toYaml(value)}`, comment) : [],
   )
-  const example = secret
-    ? undefined
-    : unlessDefault('secret', `hsm/${name}${alternate ? '' : '/{user}'}`)
-  return example ? [...lines, withComment(`# secret: ${example}`, secretComment)] : lines
+  const examples = [
+    ['secret', !secret && `hsm/${name}${alternate ? '' : '/{user}'}`, secretComment],
+    ...(alternate ? ALTERNATE_HOOK_EXAMPLES : HOOK_EXAMPLES),
+  ] as const
+  const commented = examples.flatMap(([key, value, comment]) =>
+    value && unlessDefault(key, value) ? withComment(`# ${key}: ${value}`, comment) : [],
+  )
+  return [...lines, ...commented]
 }
 
 /**

@@ -51,6 +51,29 @@ describe('init', () => {
     expect((await readSettingsFile(file)).family('added').state.value).toBe('lockstep/default')
   })
 
+  test.each([
+    ['a new file', null, false],
+    ['a file that is indented further', FAMILIES + DEFAULTS, false],
+    ['a family whose users alternate', null, true],
+  ])('in %s, removing the "# " of the hooks turns both on', async (_, text, alternate) => {
+    if (text) await writeFile(file, text)
+    const family = { name: 'added', users: ['a', 'b'], file }
+    await addFamily(namedClusters(), { ...family, ...(alternate && { alternate, secret: 'pin' }) })
+    expect((await readSettingsFile(file)).family('added').hooks).toEqual({})
+
+    await writeFile(file, (await readFile(file, 'utf8')).replaceAll(/# (?=\w+-change:)/g, ''))
+    expect((await readSettingsFile(file)).family('added').hooks).toEqual({
+      'before-change': './stop-apps',
+      'after-change': alternate ? './roll-out' : './start-apps',
+    })
+  })
+
+  test('a hook that the defaults set gets no example', async () => {
+    await writeFile(file, `${FAMILIES}${DEFAULTS}    after-change: ./restart\n`)
+    await addFamily(namedClusters(), { name: 'added', users: ['app'], file })
+    expect((await readFile(file, 'utf8')).match(/# \w+-change/g)).toEqual(['# before-change'])
+  })
+
   test("a second family follows the first one's last comment", async () => {
     await addFamily(namedClusters(), { name: 'first', users: ['a'], file })
     const first = await readFile(file, 'utf8')
