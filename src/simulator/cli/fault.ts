@@ -25,11 +25,9 @@ const SEE_HELP = 'See all faults and their flags:\n  lockstep-sim fault --help'
 export async function runFaultCommand(args: readonly string[]): Promise<number> {
   const { dir, json, request } = parseFault(args)
   const report = await requestFault(requireFlagValue(dir, 'dir'), request)
-  await print(
-    json
-      ? JSON.stringify(report)
-      : [report.kind, report.off ? 'off' : 'on', ...report.hsms].join(' '),
-  )
+  const where = report.hsms.length > 0 ? ` for ${report.hsms.join(', ')}` : ''
+  const sentence = `Turned ${report.kind} ${report.off ? 'off' : 'on'}${where}`
+  await print(json ? JSON.stringify(report) : sentence)
   return 0
 }
 
