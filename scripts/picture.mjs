@@ -10,7 +10,7 @@ const SETUP_COMMANDS = [...readFileSync('README.md', 'utf8').matchAll(/^```sh\n(
   .map(([, block]) => block)
   .join('')
   .match(new RegExp(`^lockstep init .*?(?=^${COMMAND})`, 'ms'))[0]
-const SETUP = `source scripts/sandbox.sh
+const SETUP = `source scripts/enter-sandbox.sh first-rotation
 { ${SETUP_COMMANDS.replace('\n', ' --yes\n')} } &> /dev/null`
 /** The questions of the rotation in their order, each with its answer. */
 const ANSWERS = [

@@ -1,17 +1,25 @@
-# For the demo and the README's picture: `source scripts/sandbox.sh` moves the shell to a temporary
-# folder, and points it at the README's simulator. Both are gone when the shell exits.
-# PACKAGE can name an installed package to run instead of this clone.
-package=$(realpath "${PACKAGE:-$(dirname "${BASH_SOURCE[0]}")/..}")
-folder=$(mktemp -d)
-trap 'kill $(jobs -p) 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
-cd "$folder"
-ln -s "$package/bin/run.js" lockstep
-ln -s "$package/bin/lockstep-sim.js" lockstep-sim
-PATH=$folder:$PATH
+#!/usr/bin/env bash
+# npm run sandbox [FLEET]: opens a shell in which lockstep talks to the simulator.
+set -euo pipefail
+if [[ $# -gt 1 || ${1:-} == -* ]]; then
+  echo 'Usage: npm run sandbox [FLEET]' >&2
+  echo 'FLEET is a file, or a sample such as drill. src/simulator/README.md lists them.' >&2
+  exit 2
+fi
+fleet=${1:-first-rotation}
+source "$(dirname "$0")/enter-sandbox.sh" "$fleet"
 
-# Your own settings could point lockstep at real clusters.
-unset "${!AWS_@}" "${!LOCKSTEP_@}"
-export AWS_CONFIG_FILE=/dev/null
-lockstep-sim start --fleet first-rotation --dir sim > /dev/null &
-variables=$(lockstep-sim env --dir sim --wait)
-eval "$variables"
+cat << END
+In this shell, AWS and its HSMs are simulated. To leave it, type "exit".
+
+Fleet   $fleet
+Admin   admin, whose password is TEST-officer-1 in every sample fleet
+Folder  $PWD, which is deleted when you leave
+
+Next: find the clusters and their clones
+  lockstep clusters list
+
+END
+
+# It's always Bash, without startup files, since those could bring the user's credentials back.
+PS1='(sandbox) $ ' HISTFILE='' bash --norc

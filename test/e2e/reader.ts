@@ -25,6 +25,11 @@ export function installPrograms(home: string): void {
   symlinkSync(projectPath('bin/lockstep-sim.js'), join(home, 'lockstep-sim'))
 }
 
+/** Turns each comment `# exits with N` into code that fails unless its command does so. */
+export function expectExitCodes(script: string): string {
+  return script.replaceAll(/# exits with (\d)$/gm, '&& exit 1 || test $? = $1')
+}
+
 /**
  * Runs a script in `home`, and confirms every plan. Its terminal is dumb, so that each question
  * shows only once. The script stops at a command that fails, unless that ends in `# exits with N`.
@@ -35,8 +40,7 @@ export async function runAsReader(
   { env, passwords = [] }: ReaderOptions,
 ): Promise<{ exitCode: number; output: string }> {
   const answers = [[/\(y\/N\)/, 'y'] as const, ...passwords]
-  const code = script.replaceAll(/# exits with (\d)$/gm, '&& exit 1 || test $? = $1')
-  const shell = spawn('bash', ['-ec', code], {
+  const shell = spawn('bash', ['-ec', expectExitCodes(script)], {
     name: 'dumb',
     cwd: home,
     env: { ...env, HOME: home, LANG: 'C.UTF-8', PATH: `${home}:${process.env['PATH']}` },

@@ -4,7 +4,9 @@ import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
 import { LOCKSTEP_ARGS, type ProgramOptions } from '../harness/lockstep.js'
 
-/** A terminal with the real program on it. */
+const USUAL_SIZE = { cols: 80, rows: 24 }
+
+/** A terminal with a program on it. */
 interface Screen {
   /** Returns what a person sees, including the lines that have scrolled away. */
   text(): string
@@ -22,12 +24,23 @@ interface Screen {
  */
 export function startLockstepInTerminal(
   args: readonly string[],
-  { env, cwd = tmpdir() }: Omit<ProgramOptions, 'stdin'> = {},
+  options: Omit<ProgramOptions, 'stdin'> = {},
   line = 'exec "$@"',
-  size = { cols: 80, rows: 24 },
+  size = USUAL_SIZE,
+): Screen {
+  const shellArgs = ['-c', line, 'sh', process.execPath, ...LOCKSTEP_ARGS, ...args]
+  return startInTerminal('/bin/sh', shellArgs, options, size)
+}
+
+/** Starts any program on a pseudo-terminal. */
+export function startInTerminal(
+  program: string,
+  args: string[],
+  { env, cwd = tmpdir() }: Omit<ProgramOptions, 'stdin'>,
+  size = USUAL_SIZE,
 ): Screen {
   const terminal = new headless.Terminal({ ...size, allowProposedApi: true })
-  const pty = spawn('/bin/sh', ['-c', line, 'sh', process.execPath, ...LOCKSTEP_ARGS, ...args], {
+  const pty = spawn(program, args, {
     ...size,
     cwd,
     env: { PATH: process.env['PATH'], TERM: 'xterm-256color', LANG: 'C.UTF-8', ...env },

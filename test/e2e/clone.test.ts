@@ -1,0 +1,82 @@
+// What a clone does before lockstep runs: on other systems, and when it's built already.
+
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test } from '@jest/globals'
+import { testWith } from '../harness/installed.js'
+import { spawnProgram } from '../harness/lockstep.js'
+import { projectPath } from '../harness/project.js'
+import { tempFolders } from '../harness/temp-folder.js'
+
+const newFolder = tempFolders()
+
+testWith('git', 'a checkout with core.autocrlf has the same bytes as on Linux', async () => {
+  const files = ['scripts/demo.sh', 'bin/run.js', 'fixtures/screens/help.txt', 'README.md']
+  const cwd = await copyOf('.gitattributes', ...files)
+  const checkout =
+    'git init && git add . && git -c core.autocrlf=true checkout-index -a --prefix=out/'
+  expect(await spawnProgram('sh', ['-c', checkout], { cwd }).ended).toMatchObject({ exitCode: 0 })
+  for (const file of files)
+    expect(readFileSync(join(cwd, 'out', file), 'utf8')).toBe(readFileSync(join(cwd, file), 'utf8'))
+})
+
+test.each([
+  'npm start',
+  'npm test',
+  'npm run sandbox',
+  'bin/lockstep-sim.js start --dir sim',
+])('on macOS, `%s` points to the dev container before it does anything', async (command) => {
+  const cwd = await copyOf('bin', 'package.json')
+  const home = await newFolder()
+  writeFileSync(
+    join(home, 'mac.cjs'),
+    "Object.defineProperty(process, 'platform', { value: 'darwin' })",
+  )
+  const env = {
+    HOME: home,
+    NODE_OPTIONS: `--require "${home}/mac.cjs"`,
+    npm_config_update_notifier: 'false',
+  }
+  expect(await spawnProgram('sh', ['-c', command], { cwd, env }).ended).toMatchObject({
+    exitCode: 3,
+    stderr: expect.stringMatching(/need Linux, but this is macOS.*dev container/s),
+  })
+  expect(readdirSync(cwd)).toEqual(['bin', 'package.json'])
+})
+
+describe('a built clone', () => {
+  test("isn't built again while nothing has changed", async () => {
+    expect(await isBuiltAfter('true')).toBe(true)
+  })
+
+  test.each([
+    ['a file was edited', 'echo >> src/a.ts'],
+    ['a file was deleted', 'rm test/a.ts'],
+    ['an older file has replaced one', 'echo >> src/a.ts; touch -d 2020-01-01 src/a.ts'],
+    ['a file was edited during the build', 'echo >> src/a.ts; touch oclif.manifest.json'],
+    ['the lockfile has changed', 'echo >> package-lock.json'],
+    ['the build has failed', 'rm oclif.manifest.json'],
+    ['dist/ was deleted', 'rm -r dist'],
+  ])('is built again if %s', async (_, change) => {
+    expect(await isBuiltAfter(change)).toBe(false)
+  })
+
+  async function isBuiltAfter(change: string): Promise<boolean> {
+    const cwd = await copyOf('scripts', 'package.json', 'package-lock.json', 'tsconfig.json')
+    for (const folder of ['src', 'test', 'dist']) mkdirSync(join(cwd, folder))
+    for (const file of ['src/a.ts', 'test/a.ts', 'dist/.started', 'oclif.manifest.json'])
+      writeFileSync(join(cwd, file), '')
+    // The times of files advance in steps, so the change waits for the next one.
+    const nextStep = 'until touch now && test now -nt dist/.started; do :; done'
+    execFileSync('bash', ['-ec', `${nextStep}; ${change}`], { cwd })
+    return (await spawnProgram('scripts/is-built.sh', [], { cwd }).ended).exitCode === 0
+  }
+})
+
+/** Returns a new folder with these files and folders of the project. */
+async function copyOf(...paths: string[]): Promise<string> {
+  const folder = await newFolder()
+  for (const path of paths) cpSync(projectPath(path), join(folder, path), { recursive: true })
+  return folder
+}
