@@ -9,7 +9,7 @@ import { stepLines } from '../../core/steps/step.js'
 import { closestMatches, formatList } from '../../core/text/format.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs } from '../render/blocks.js'
-import { joinText, paint } from '../render/style.js'
+import { paint, type Text } from '../render/style.js'
 import { renderSteps } from './step.js'
 
 /** Words that people type for a command, in lower case. Most are AWS's own commands. */
@@ -62,19 +62,27 @@ export function toErrorReport(error: unknown): ErrorReport {
  */
 export function renderError(error: unknown, effect = ''): Block[] {
   const { code, message, remedy } = toErrorReport(error)
-  const lastLine = paint('detail', effect ? `${effect} (${code})` : `Code: ${code}`)
   // A remedy without a command often only explains, so it isn't called a step.
   const advice = remedy?.command ? renderSteps(remedy) : stepLines(remedy)
   return paragraphs(
-    [new Headline('failed', message.headline), ...message.details, lastLine],
+    [new Headline('failed', message.headline), ...message.details, codeLine(code)],
+    effect,
     advice,
   )
 }
 
 /** Returns an error as one of a screen's problems, with its code. */
 export function errorProblem({ code, text }: LockstepError, remedy: Step | null = null): Marked {
-  const headline = joinText([text.headline, paint('detail', `(${code})`)])
-  return new Marked('failed', headline, [...text.details, ...stepLines(remedy)])
+  return new Marked('failed', text.headline, [
+    ...text.details,
+    codeLine(code),
+    ...stepLines(remedy),
+  ])
+}
+
+/** Returns the line with an error's code. On every screen, it's right below the error's message. */
+function codeLine(code: string): Text {
+  return paint('detail', `Code: ${code}`)
 }
 
 /**

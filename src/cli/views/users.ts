@@ -21,6 +21,7 @@ import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, problem, Table, warnings } from '../render/blocks.js'
 import type { Text, Tone } from '../render/style.js'
 import { joinText, paint } from '../render/style.js'
+import { errorProblem } from './errors.js'
 import { withoutRepeatedDetails } from './findings.js'
 import { renderSteps } from './step.js'
 
@@ -121,7 +122,7 @@ export function targetTitle(targets: readonly Target[]): string {
 }
 
 function renderErrors(errors: readonly LockstepError[]): Block[] {
-  return withoutRepeatedDetails(errors.map(({ text, remedy }) => problem('failed', text, remedy)))
+  return withoutRepeatedDetails(errors.map((error) => errorProblem(error, error.remedy)))
 }
 
 function verdictOnUsers(
