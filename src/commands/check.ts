@@ -31,7 +31,7 @@ const EXIT_CODES = {
 
 /** Runs `lockstep check`, and writes the report as a table, JSON, a page or metrics. */
 export default class Check extends FamilyCommand {
-  static override summary = 'Check that each Region works, and would work alone.'
+  static override summary = 'Check whether applications would work in each Region.'
   static override description =
     "It logs in with the password that each Region's applications get, and compares the clusters' keys. It changes no HSM, and needs no admin's password. It exits with 0 if every Region is ready, with 6 if one isn't, and with 3 if it couldn't tell."
   static override examples = [

@@ -13,9 +13,9 @@ import { hasSettingsFile } from '../family/settings/settings-file.js'
 
 /** Runs `lockstep doctor` for the families, or only for this host if there is no lockstep.yaml. */
 export default class Doctor extends FamilyCommand {
-  static override summary = "Check this host's utility, routes and AWS access."
+  static override summary = 'Check whether this host is set up and reaches every HSM.'
   static override description =
-    'It also finds missing secrets. It logs in to no HSM, and changes nothing.'
+    "It checks AWS's utility, your access to AWS and the routes to the HSMs, and finds missing secrets. It logs in to no HSM, and changes nothing."
   static override examples = ['lockstep doctor', 'lockstep doctor payments']
   static override args = { family: familiesArg }
   static override flags = {

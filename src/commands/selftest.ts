@@ -16,7 +16,7 @@ import { type SelftestResult, selftestExitCode } from '../selftest/verdict.js'
 
 /** Runs `lockstep selftest`, which tries lockstep on the clusters of `--cluster`. */
 export default class Selftest extends BaseCommand {
-  static override summary = 'Try lockstep on a disposable cluster.'
+  static override summary = 'Test whether lockstep works on real, disposable HSMs.'
   static override description =
     'It rehearses rotations, a failover and the other commands, tests what those assume about HSMs and Secrets Manager, and says which commands are safe. It creates its own users, keys and secrets, and deletes them again. From lockstep.yaml, it takes only the utility and its client config.'
   static override examples = [

@@ -8,7 +8,7 @@ import { isFailedLogin, type UserVerification, verifyUser } from '../../users/ve
 
 /** Runs `lockstep users verify`, which tries one password once on each HSM or cluster. */
 export default class UsersVerify extends UsersCommand {
-  static override summary = "Try a user's password on every HSM (loginHSM)."
+  static override summary = 'Test which HSMs accept a password you type (loginHSM).'
   static override description =
     "It logs in once on each HSM, or with CloudHSM CLI on each cluster, so a wrong password costs one failed login there. It needs no admin and no lockstep.yaml. It exits with 0 if all accept the password, with 6 if one doesn't, and with 3 if it couldn't tell."
   static override examples = [
