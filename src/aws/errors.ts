@@ -60,6 +60,14 @@ export function awsError(error: unknown, action: string, scope: AwsScope): Locks
     const remedy = 'docs/aws-access.md lists the permissions that each command needs.'
     return failure('AWS_DENIED', `AWS denied ${action} in ${region}`, remedy)
   }
+  if (isClockSkew(error)) {
+    const remedy = "Check this host's clock. It must be within five minutes of the real time."
+    return failure(
+      'AWS_SIGN_IN_FAILED',
+      `${region} rejected a request because its time is wrong`,
+      remedy,
+    )
+  }
   if (BAD_CREDENTIALS.test(name) || UNKNOWN_KEYS.test(name)) {
     const message = new Message(
       `${region} rejected the AWS credentials`,
@@ -102,6 +110,15 @@ export function isNetworkError(error: unknown): boolean {
     error instanceof ProxyError ||
     UNTRUSTED_CERTIFICATE.test(code)
   )
+}
+
+/**
+ * Tells whether AWS has rejected the time at which a request was signed. Only the message says so,
+ * since the error has the same name as that for a wrong key.
+ */
+export function isClockSkew(error: unknown): boolean {
+  const { name, message } = error as SdkError
+  return BAD_CREDENTIALS.test(name) && /^Signature (expired|not yet current)/.test(message)
 }
 
 /** Tells whether an error of the SDK could mean that the account hasn't enabled the Region. */

@@ -10,6 +10,7 @@ import type { AwsConnections } from './connections.js'
 import {
   awsError,
   describeCredentialSource,
+  isClockSkew,
   isNetworkError,
   mayBeDisabledRegion,
   sdkErrorMessage,
@@ -289,7 +290,7 @@ function expiresWithin(ms: number, { expiration }: Credentials): boolean {
 }
 
 function signInError(error: unknown, scope: AwsScope): LockstepError {
-  if (error instanceof LockstepError || isNetworkError(error))
+  if (error instanceof LockstepError || isNetworkError(error) || isClockSkew(error))
     return awsError(error, 'the sign-in', scope)
   const headline = scope.roleArn
     ? `can't assume ${scope.roleArn} in ${scope.stsRegion ?? scope.region}`

@@ -81,13 +81,13 @@ function inMinutes(minutes: number): string {
   return new Date(Date.now() + minutes * 60_000).toISOString()
 }
 
-function mockStsError(region: string, status: number, code: string): void {
+function mockStsError(region: string, status: number, code: string, message = 'no'): void {
   nock(`https://sts.${region}.amazonaws.com`)
     .persist()
     .post('/')
     .reply(
       status,
-      `<ErrorResponse><Error><Code>${code}</Code><Message>no</Message></Error></ErrorResponse>`,
+      `<ErrorResponse><Error><Code>${code}</Code><Message>${message}</Message></Error></ErrorResponse>`,
     )
 }
 
@@ -165,6 +165,18 @@ describe('signing in', () => {
     mockStsError('eu-central-2', status, code)
     expect(await accessKeyIdFor({ ...EU, roleArn: ROLE })).toBe('eu-west-1')
     expect((await errorOf(accessKeyIdFor(at('eu-central-2', { roleArn: ROLE })))).code).toBe(result)
+  })
+
+  test.each([
+    ['Signature expired', 'clock'],
+    ['Signature not yet current', 'clock'],
+    ['The request signature we calculated does not match', 'credentials'],
+  ])('after "%s", the remedy is about the %s', async (message, cause) => {
+    await home.configure(KEYS, `[profile role]\nrole_arn = ${ROLE}\nsource_profile = keys`)
+    mockStsError('eu-west-1', 403, 'SignatureDoesNotMatch', message)
+    const { code, remedy } = await errorOf(accessKeyIdFor({ ...EU, profile: 'role' }))
+    expect(code).toBe('AWS_SIGN_IN_FAILED')
+    expect(remedy?.instruction).toContain(cause)
   })
 
   test("a profile's role is assumed through the next Region if the first doesn't answer", async () => {
