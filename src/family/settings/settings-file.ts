@@ -2,7 +2,16 @@
 import { existsSync } from 'node:fs'
 import { lstat, stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { isAlias, isMap, isNode, isScalar, LineCounter, parseDocument, visit } from 'yaml'
+import {
+  isAlias,
+  isMap,
+  isNode,
+  isScalar,
+  LineCounter,
+  parseDocument,
+  visit,
+  type YAMLError,
+} from 'yaml'
 import * as z from 'zod'
 import { LockstepError, Message } from '../../core/errors/errors.js'
 import { othersMay, readText } from '../../core/os/files.js'
@@ -259,6 +268,35 @@ function issuesOfObject(value: object, path: KeyPath): z.core.$ZodIssue[] {
   return schema.safeParse(value, PARSE_OPTIONS).error?.issues ?? []
 }
 
+/**
+ * Words an error of the YAML parser, whose own message quotes the text, which may contain a
+ * password. For the same reason, a key is named only if it's one of lockstep's.
+ */
+function describeSyntaxError(
+  { code, pos }: YAMLError,
+  text: string,
+): { mistake: string; remedy: string } {
+  switch (code) {
+    case 'DUPLICATE_KEY': {
+      const key = [fileSchema, familySchema, clusterSchema, regionSchema]
+        .flatMap(({ shape }) => Object.keys(shape))
+        .find((name) => text.startsWith(`${name}:`, pos[0]))
+      return {
+        mistake: key ? `the key "${key}" appears twice` : 'this key appears twice',
+        remedy: 'Keep only one of the two.',
+      }
+    }
+    case 'TAB_AS_INDENT':
+      return { mistake: 'this line is indented with a tab', remedy: 'Indent it with spaces.' }
+    default:
+      return {
+        mistake: 'invalid YAML',
+        remedy:
+          'Check the indentation near this line, and that all quotes and brackets are closed. Put a value in quotes if it contains ": ", or begins with a special character.',
+      }
+  }
+}
+
 function isMapping(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
@@ -290,11 +328,9 @@ class YamlFile {
       logLevel: 'error',
     })
     const [error] = [...this.#document.errors, ...this.#document.warnings]
-    // Don't use the parser's own message: it quotes the text, which may contain a password.
     if (error) {
-      const reason = error.code.toLowerCase().replaceAll('_', ' ')
-      const remedy = 'Check the indentation, and quote a value with special characters.'
-      throw this.#errorAtOffset(error.pos[0], `invalid YAML (${reason})`, remedy)
+      const { mistake, remedy } = describeSyntaxError(error, text)
+      throw this.#errorAtOffset(error.pos[0], mistake, remedy)
     }
     this.value = tryOrNull(() => this.#document.toJS() ?? {})
     if (this.value === null) {

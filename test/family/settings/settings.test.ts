@@ -198,11 +198,18 @@ describe('mistakes', () => {
         'secret: a/{user}',
       ],
     ],
-    ['invalid YAML (duplicate key)', ['every: 1d']],
+    ['the key "every" appears twice', ['every: 1d']],
+    ['this key appears twice', ['secret: {password: 1, password: 2}']],
+    ['invalid YAML', ['after-change: echo a: b']],
   ])('"%s" is reported with its line', async (words, lines) => {
     const { code, message } = await errorOf(() => parse(...lines))
     expect(code).toBe('SETTINGS_INVALID')
     expect(message).toContain(`line 9: ${words}`)
+  })
+
+  test('a tab in the indentation is named', async () => {
+    const { message } = await errorOf(() => parse('secret: hsm\n\tadmin: alice'))
+    expect(message).toContain('indented with a tab')
   })
 
   test('a second user for one secret is offered a second family, which keeps its name', async () => {
