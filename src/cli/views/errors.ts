@@ -10,6 +10,7 @@ import { closestMatches, formatList } from '../../core/text/format.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs } from '../render/blocks.js'
 import { paint, type Text } from '../render/style.js'
+import { translateCmuCommand } from './cmu-commands.js'
 import { renderSteps } from './step.js'
 
 /** Words that people type for a command, in lower case. Most are AWS's own commands. */
@@ -164,10 +165,11 @@ function describeUnknownFlag(message: string, flagNames: readonly string[]): str
  * @param families the names in lockstep.yaml, which are safe to repeat
  */
 export function unknownCommandError(
-  [first = '', second = '']: string[],
+  argv: readonly string[],
   config: Config,
   families: readonly string[] = [],
 ): LockstepError {
+  const [first = '', second = ''] = argv
   const names = config.commandIDs.map((id) => id.replace(':', ' '))
   const isTopic = names.some((name) => name.startsWith(`${first} `))
   const typed = isTopic && /^\w/.test(second) ? [first, second] : [first]
@@ -182,7 +184,11 @@ export function unknownCommandError(
     'Try this instead:',
     suggestion.endsWith('--help') ? suggestion : suggestion + family,
   )
-  return new LockstepError('USAGE', `unknown command${quotedCommand}`, step)
+  return new LockstepError(
+    'USAGE',
+    `unknown command${quotedCommand}`,
+    translateCmuCommand(argv) ?? step,
+  )
 }
 
 /**

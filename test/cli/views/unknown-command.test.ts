@@ -7,9 +7,19 @@ import { projectPath } from '../../harness/project.js'
 const config = await Config.load({ root: projectPath(), userPlugins: false })
 
 test.each([
-  ['syncUser 6 1', 'users sync --help'],
+  ['syncUser 6 1', 'users sync --user 6 --from 0 --to 1'],
+  ['syncUser 6 0', 'users sync --user 6 --from SERVER --to 0'],
+  ['syncUser 6 1234567', 'users sync --help'],
+  ['syncUser', 'users sync --help'],
   ['listUsers', 'users list'],
-  ['changePswd CU app TEST-secret', 'users set-password --help'],
+  ['changePswd CU app TEST-secret', 'users set-password --user app'],
+  ['changePswd CO officer1 -hpswd', 'users set-password --user CO:officer1'],
+  ['changePswd CU test_secret', 'users set-password --user NAME'],
+  ['changePswd CU test_secret --json', 'users set-password --user NAME'],
+  ['changePswd CU test_secret app_crypto', 'users set-password --user NAME'],
+  ['changePswd CU TEST_secret App', 'users set-password --user NAME'],
+  ['changePswd app TEST-secret', 'users set-password --help'],
+  ['loginHSM CO admin TEST-secret', 'users verify --user CO:admin'],
   ['user change-password', 'users set-password --help'],
   ['user list', 'users list'],
   ['key replicate', 'keys sync'],
@@ -28,5 +38,5 @@ test.each([
 ])('"%s" leads to "%s", and shows no password', (typed, meant) => {
   const { message, remedy } = unknownCommandError(typed.split(' '), config, ['payments'])
   expect(commandsIn(remedy)).toEqual([`lockstep ${meant}`])
-  expect(message).not.toContain('TEST-')
+  expect(JSON.stringify([message, remedy])).not.toMatch(/test.secret/i)
 })
