@@ -24,11 +24,13 @@ export default class Approve extends BaseCommand {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Approve)
-    if (!hasTerminal()) throw new LockstepError('USAGE', 'approve needs a terminal to ask you')
+    if (!hasTerminal())
+      throw new LockstepError('USAGE', 'approve needs a terminal, since it asks before it signs')
     const approver = { name: flags.as, key: flags.key, confirm: this.#confirm.bind(this) }
     const signaturePaths = await approveRequests(args.folder, approver, this.io)
     if (signaturePaths.length === 0) this.cancel()
-    for (const path of signaturePaths) this.print(new Headline('ok', `Wrote ${path}`))
+    for (const path of signaturePaths)
+      this.print(new Headline('ok', `Signed, and wrote the signature to ${path}`))
   }
 
   #confirm(request: SigningRequest): Promise<boolean> {

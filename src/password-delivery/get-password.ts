@@ -98,7 +98,7 @@ export async function getPassword(
       'or',
     )}`,
     {
-      instruction: 'See what it has:',
+      instruction: 'See which passwords lockstep has recorded:',
       command: family.command('status'),
     },
   )

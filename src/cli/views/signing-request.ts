@@ -23,9 +23,9 @@ export function renderSigningRequest(request: SigningRequest): Block[] {
     `The HSMs don't enforce that purpose. ${EFFECTS[request.kind]}`,
     joinText(
       [
-        'Sign only if the operator has the code ',
+        'Sign only if the person who started the change sees the code ',
         paint('heading', requestCodeOf(request)),
-        `. It expires at ${formatMinute(request.expiresAt)}.`,
+        `. The request expires at ${formatMinute(request.expiresAt)}.`,
       ],
       '',
     ),

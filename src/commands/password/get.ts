@@ -58,7 +58,7 @@ export default class PasswordGet extends FamilyCommand {
     this.print(
       new Headline(
         'ok',
-        `Wrote the ${flags.pin ? 'PIN' : 'password'} of ${credential.user.name} (${region}, ${generation}) to ${to}`,
+        `Wrote the ${flags.pin ? 'PIN' : 'password'} of ${credential.user.name} in ${region} to ${to} (password ID ${generation})`,
       ),
     )
     return { family: family.settings.name, user, region, generation }
