@@ -52,7 +52,7 @@ export const userChangeFlags = {
 
 /** How a command that changes a user shows its plan and its result. */
 interface UserChangeViews {
-  readonly question: string
+  question(plan: UserPlan): string
   plan(plan: UserPlan): Block[]
   result(result: UserResult): Block[]
 }
@@ -97,7 +97,7 @@ export abstract class UsersCommand extends ClustersCommand {
     change: (confirm: (plan: UserPlan) => Promise<boolean>) => Promise<UserResult>,
   ): Promise<UserResult> {
     if (family) this.outbox.addFamily(family, this.skip.regions)
-    const result = await change((plan) => this.confirm(views.plan(plan), views.question))
+    const result = await change((plan) => this.confirm(views.plan(plan), views.question(plan)))
     const { outcome, changed, error, next } = result
     const screen = paragraphs(
       changed && views.result(result),

@@ -36,6 +36,8 @@ export interface UserPlan {
   readonly user: HsmUser
   /** The source of a sync. */
   readonly from?: Target
+  /** Whether this is `users unlock`, and every target that gets a write has locked the user. */
+  readonly unlocks?: boolean
   /** The targets, with what happens on each. `keep` means that a target gets no write. */
   readonly to: readonly {
     readonly target: Target

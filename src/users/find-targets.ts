@@ -4,7 +4,7 @@ import { LockstepError, Message } from '../core/errors/errors.js'
 import { looksLikeLocation } from '../core/ids.js'
 import { formatCluster, hasAddress, parseClusterRef } from '../core/model/cluster.js'
 import { findUser, formatUser, type HsmUser, type HsmUserRef } from '../core/model/hsm-user.js'
-import { formatList } from '../core/text/format.js'
+import { formatList, shortenList } from '../core/text/format.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import type { UserListing } from '../hsm/api/hsm-client.js'
 import type { Target } from '../hsm/api/target.js'
@@ -30,7 +30,7 @@ export function findTargets(clones: ClonesContext, name: string): Target[] {
       (target === 'HSM' && hsms.some((hsm) => hasAddress(hsm, name))),
   )
   if (matches.length > 0) return matches
-  const shownName = looksLikeLocation(name) ? name : 'that place'
+  const shownName = looksLikeLocation(name) ? name : 'the value of --from or --to'
   const places = new Set([...targets.map(({ region }) => region), ...targets.map(({ id }) => id)])
   throw new LockstepError(
     'USAGE',
@@ -97,7 +97,7 @@ function userNotFoundError(
   listings: readonly UserListing[],
   user: HsmUserRef | number,
 ): LockstepError {
-  const searched = formatList(targetIdsOf(listings))
+  const searched = shortenList(targetIdsOf(listings))
   if (typeof user === 'number')
     return new LockstepError(
       'USER_NOT_FOUND',

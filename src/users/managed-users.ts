@@ -1,7 +1,7 @@
 // A user is *managed* if a family's state or secret has its password. The `users` commands don't
 // change such a user, and take their next step from the family.
 
-import { catchExpected, LockstepError } from '../core/errors/errors.js'
+import { catchExpected, LockstepError, Message } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import { type HsmUserRef, sameUser } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
@@ -45,7 +45,10 @@ export async function requireUnmanaged(
     if (holder === null) continue
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
-      `${holder} has the password of ${user.name}`,
+      new Message(
+        `the family ${family.settings.name} manages the password of ${user.name}`,
+        `That password is kept in ${holder}, which this command wouldn't update.`,
+      ),
       await chooseFamilyStep(family, skip, user, regions),
     )
   }
@@ -146,7 +149,7 @@ async function findPasswordHolder(
     // Before the first rotation, only a secret says which password applications use.
     const secrets = actions.includes('overwrite') ? await readSecrets(family, region) : []
     const holder = secrets.find(({ credential }) => credential && sameUser(credential.user, user))
-    if (holder) return holder.secret.name
+    if (holder) return `the secret ${holder.secret.name}`
   }
   return null
 }

@@ -95,7 +95,7 @@ async function findLockedTargets(clones: ClonesContext, user: HsmUserRef): Promi
   const locked = listings.filter(({ users }) => isLocked(findUser(users, row)))
   if (locked.length > 0) return targetIdsOf(locked)
   const step = verifyStep(clones, row, 'Find out which HSMs accept its password')
-  throw new LockstepError('USER_NOT_ROTATABLE', `found no HSM that has locked ${row.name}`, step)
+  throw new LockstepError('USER_NOT_ROTATABLE', `no HSM lists ${row.name} as locked`, step)
 }
 
 /**
@@ -225,12 +225,16 @@ async function planWrites(
   )
   const caution =
     user.type === 'CU'
-      ? `Stop the applications of ${user.name} first: they block this, or lock the user`
+      ? `Stop the applications of ${user.name} first. HSMs refuse this change while the user is logged in, and logins with another password would lock it.`
       : `If ${user.name} is a family's admin, its admin-password must have the same password`
   const notes = [caution, ...describeOmitted(clones, request), ...signers]
   const command = capabilitiesOf(clones.utility).commands.setPassword
   const facts = await collectPlanFacts(clones, admins.clusterOf(listingsWithUser[0].target))
-  const plan = { command, user, to, notes, ...facts }
+  // With `--to`, an unlock can overwrite a password that works, so its plan must warn of that.
+  const unlocks =
+    request.unlocks === true &&
+    listingsWithUser.every(({ users }) => isLocked(findUser(users, user)))
+  const plan = { command, user, unlocks, to, notes, ...facts }
   return { plan, session, prepare: () => prepareWrites(clones, request.password, plan, admins) }
 }
 

@@ -178,7 +178,9 @@ class Person {
       if (old?.locked === false && user.locked) this.#fail(5, `${place} has become locked`)
       const isManaged = this.#hasFamily && user.name === USER
       if (isManaged && old?.password !== user.password) this.#fail(6, `${place} has changed`)
-      const isWritten = command.name === 'users set-password' && command.flags['user'] === user.name
+      const isWritten =
+        ['users set-password', 'users unlock'].includes(command.name) &&
+        command.flags['user'] === user.name
       const wasLocked = [...before.values()].some(
         ({ name, locked }) => name === user.name && locked,
       )
@@ -219,7 +221,11 @@ class Person {
     const { sent, error, next } =
       command.name === 'users sync'
         ? await syncUser(clones, { ...request, from: String(flags['from']) })
-        : await setPassword(clones, { ...request, password: PROMPT_SOURCE })
+        : await setPassword(clones, {
+            ...request,
+            password: PROMPT_SOURCE,
+            unlocks: command.name === 'users unlock',
+          })
     return {
       summary: `${JSON.stringify(sent)} ${error?.text.headline ?? 'done'}`,
       steps: [next],

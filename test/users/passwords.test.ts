@@ -121,6 +121,34 @@ describe('users verify', () => {
   })
 })
 
+describe('users unlock', () => {
+  test.each([
+    'cmu',
+    'cloudhsm-cli',
+  ] as const)('with %s, it warns of no lost password, and ends with "Unlocked"', async (utility) => {
+    const world = newWorld({ utility })
+    world.hsms.lock(BATCH.name, 'hsm-aaaaaaaaaab')
+    const result = await runSetPassword(world, {
+      unlocks: true,
+      password: world.sourceOf(FIRST_PASSWORD),
+    })
+    expect(accepts(world, FIRST_PASSWORD)).toBe(true)
+    expectScreen(`users-unlock-${utility}.txt`, [
+      ...renderPasswordPlan(result.plan),
+      '',
+      ...renderPasswordResult(result),
+    ])
+  })
+
+  test("if --to names an HSM that hasn't locked the user, it has the plan of set-password", async () => {
+    const world = newWorld()
+    world.hsms.lock(BATCH.name, 'hsm-aaaaaaaaaab')
+    const unlock = await runSetPassword(world, { unlocks: true, to: [US], dryRun: true })
+    const set = await runSetPassword(world, { to: [US], dryRun: true })
+    expect(renderPasswordPlan(unlock.plan)).toEqual(renderPasswordPlan(set.plan))
+  })
+})
+
 describe('users set-password', () => {
   test.each([
     ['names --skip', {}, true],

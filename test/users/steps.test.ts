@@ -35,6 +35,7 @@ const [US_1, US_2, EU_1, AP_1] = [
   'hsm-ccccccccccd',
 ] as const
 const SYNC = 'lockstep users sync payments --user app_batch'
+const UNLOCK = 'lockstep users unlock payments --user app_batch'
 const SET = 'lockstep users set-password payments --user app_batch'
 
 describe('a user who is missing or locked', () => {
@@ -46,9 +47,16 @@ describe('a user who is missing or locked', () => {
     world.hsms.deleteUser('app_user', AP)
     expect(await listedCommands(world)).toEqual([
       `${SYNC} --from ${US_2} --to ${EU_1}`,
-      `${SET} --to ${US_1}`,
-      `lockstep users set-password payments --user CO:${SECOND_ADMIN} --to ${AP_1}`,
+      UNLOCK,
+      `lockstep users unlock payments --user CO:${SECOND_ADMIN}`,
     ])
+  })
+
+  test("an unlock names its HSMs if another one doesn't answer", async () => {
+    const world = newWorld()
+    world.hsms.lock(BATCH.name, US_1)
+    world.hsms.setReachable(EU, false)
+    expect(await listedCommands(world)).toEqual([`${UNLOCK} --to ${US_1}`])
   })
 
   test('it is copied from its own cluster, since a clone may have another password', async () => {

@@ -44,6 +44,13 @@ describe('users list', () => {
     expect((await list(world)).differing).toEqual(['CU:app_batch'])
   })
 
+  test('the verdict names a single user, with each of its problems', async () => {
+    const world = newWorld({ utility: 'cloudhsm-cli' })
+    world.hsms.lock(BATCH, 'hsm-aaaaaaaaaab')
+    world.hsms.deleteUser(BATCH, EU)
+    expectScreen('users-list-clusters.txt', renderUsers(await list(world)))
+  })
+
   test("an HSM that can't be listed hides no other, and is an error unless it's skipped", async () => {
     const world = newWorld()
     world.hsms.setReachable('hsm-aaaaaaaaaaa', false)

@@ -1,4 +1,4 @@
-// The plans and results of `users sync` and `users set-password`.
+// The plans and results of `users sync`, `users set-password` and `users unlock`.
 
 import { formatTargetCount, hasSeveralHsms, isCluster } from '../../hsm/api/target.js'
 import type { UserPlan, UserResult } from '../../users/change-user.js'
@@ -11,6 +11,7 @@ import { accountFact } from './plan.js'
 import { describeUser, formatHsmName, targetTitle } from './users.js'
 
 const NO_ROLLBACK = "The password that is overwritten is lost, and you can't roll back"
+const GIVE_CURRENT = 'Give the one that applications use. Any other would replace it.'
 const NOT_KNOWN = paint('unknown', 'password not known')
 const MAY_DIFFER = paint('unknown', 'password not known, and its HSMs may now have different ones')
 const LEFT_OUT = paint('warning', 'left out: the user is missing')
@@ -19,10 +20,10 @@ const LEFT_OUT = paint('warning', 'left out: the user is missing')
 export function renderSyncPlan(plan: UserPlan): Block[] {
   const { user, from, serverIds } = plan
   const actions = {
-    create: 'create',
+    create: 'create the user',
     overwrite: paint(
       'warning',
-      from && isCluster(from) ? 'create if missing; may overwrite' : 'overwrite',
+      from && isCluster(from) ? 'create if missing; may overwrite' : 'overwrite the password',
     ),
     keep: 'has the user already',
   }
@@ -60,18 +61,17 @@ export function renderSyncResult({ plan, sent, error }: UserResult): Block[] {
   )
 }
 
-/** Renders where `users set-password` will write. */
+/** Renders where `users set-password` or `users unlock` will write. */
 export function renderPasswordPlan(plan: UserPlan): Block[] {
+  const { title, write } = wordingOf(plan)
   return paragraphs(
-    new Headline(null, `Set the password of ${plan.user.name} on ${countWritten(plan)}`),
-    targetTable(plan, 'What', ({ action }) =>
-      action === 'keep' ? LEFT_OUT : 'overwrite the password',
-    ),
-    renderFacts(plan),
+    new Headline(null, title),
+    targetTable(plan, 'What', ({ action }) => (action === 'keep' ? LEFT_OUT : write)),
+    renderFacts(plan, ['Password', plan.unlocks ? GIVE_CURRENT : '']),
   )
 }
 
-/** Renders the result of `users set-password`, with a row for each target unless all went well. */
+/** Renders the result of setting a password, with a row for each target unless all went well. */
 export function renderPasswordResult({ plan, sent, error }: UserResult): Block[] {
   const texts = {
     unknown: NOT_KNOWN,
@@ -79,11 +79,9 @@ export function renderPasswordResult({ plan, sent, error }: UserResult): Block[]
     verified: 'set, and login succeeded',
     accepted: 'the user is logged in, but the password already works',
   }
-  const password = `the password of ${plan.user.name}`
+  const { done, stopped } = wordingOf(plan)
   return paragraphs(
-    error === null
-      ? new Headline('ok', `Set and verified ${password} on ${countWritten(plan)}`)
-      : new Headline('failed', `Stopped before ${password} was verified everywhere`),
+    error === null ? new Headline('ok', done) : new Headline('failed', stopped),
     plan.to.some(({ target }) => sent[target.id] !== 'verified') &&
       targetTable(plan, 'Result', ({ target, action }) => {
         const result = sent[target.id]
@@ -92,6 +90,25 @@ export function renderPasswordResult({ plan, sent, error }: UserResult): Block[]
         return action === 'keep' ? LEFT_OUT : 'not sent'
       }),
   )
+}
+
+/** Returns the texts in which an unlock differs from any other change of a password. */
+function wordingOf(plan: UserPlan): Record<'title' | 'write' | 'done' | 'stopped', string> {
+  const { name } = plan.user
+  const targets = countWritten(plan)
+  if (plan.unlocks)
+    return {
+      title: `Unlock ${name} on ${targets}`,
+      write: 'set the password again',
+      done: `Unlocked ${name} on ${targets}, and verified its login`,
+      stopped: `Stopped, and ${name} may still be locked`,
+    }
+  return {
+    title: `Set the password of ${name} on ${targets}`,
+    write: 'overwrite the password',
+    done: `Set and verified the password of ${name} on ${targets}`,
+    stopped: `Stopped before the password of ${name} was verified everywhere`,
+  }
 }
 
 function renderFacts(plan: UserPlan, ...leadingFacts: Fact[]): Block[] {
@@ -106,7 +123,7 @@ function renderFacts(plan: UserPlan, ...leadingFacts: Fact[]): Block[] {
       !plan.hasSettings && ['Not checked', 'whether lockstep rotates this user (no lockstep.yaml)'],
       accountFact(simulated, [account ?? 'not known']),
     ),
-    warnings(overwrites && NO_ROLLBACK, ...notes),
+    warnings(overwrites && !plan.unlocks && NO_ROLLBACK, ...notes),
   )
 }
 

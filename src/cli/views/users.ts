@@ -10,10 +10,10 @@ import {
   summarizeUsers,
   userName,
 } from '../../core/model/hsm-user.js'
-import { pluralize, shortenList } from '../../core/text/format.js'
+import { formatList, pluralize, shortenList } from '../../core/text/format.js'
 import type { Target } from '../../hsm/api/target.js'
 import { formatTargetCount, hasSeveralHsms, isCluster } from '../../hsm/api/target.js'
-import { isLocked, LOCKOUT_THRESHOLD, rowsByUser } from '../../hsm/users/listed-users.js'
+import { isLocked, LOCKOUT_THRESHOLD, lacksUser, rowsByUser } from '../../hsm/users/listed-users.js'
 import type { UserReport } from '../../users/list-users.js'
 import type { LoginOutcome, UserVerification } from '../../users/verify-user.js'
 import { isFailedLogin } from '../../users/verify-user.js'
@@ -35,6 +35,12 @@ const OUTCOMES: Record<LoginOutcome, Text> = {
   missing: paint('failed', 'not tried: missing'),
   'no-answer': paint('unknown', 'no answer'),
 }
+
+/** What it means if CloudHSM CLI calls one of these attributes inconsistent. */
+const INCONSISTENCIES = new Map([
+  ['cluster-coverage', 'missing on some HSMs'],
+  ['locked', 'locked on some HSMs'],
+])
 
 type Listings = UserReport['listings']
 
@@ -74,7 +80,7 @@ export function renderUsers(report: UserReport): Block[] {
     [...renderErrors(errors), ...details],
     steps.length > 0
       ? renderSteps(...steps.flatMap((entry) => entry.steps))
-      : 'A list shows no passwords. To compare those, run "users verify".',
+      : 'Their passwords may still differ. To test one, run "users verify".',
   )
 }
 
@@ -130,17 +136,42 @@ function verdictOnUsers(
   count: number,
 ): Headline {
   const users = pluralize(count, 'user')
-  if (steps.length > 0)
-    return new Headline(
-      'failed',
-      `${steps.length} of ${users} ${steps.length === 1 ? 'is' : 'are'} out of sync: missing or locked`,
+  if (steps.length > 0) {
+    const verb = steps.length === 1 ? 'is' : 'are'
+    const problems = summarizeProblems(
+      listings,
+      steps.map(({ user }) => user),
     )
+    return new Headline('failed', `${steps.length} of ${users} ${verb} out of sync: ${problems}`)
+  }
   if (differing.length > 0)
     return new Headline('warning', `The HSMs list ${summarizeUsers(differing)} differently`)
   const text = `Found the same ${users} on ${pluralize(hsmNames(listings).length, 'HSM')}`
   return errors.length > 0
     ? new Headline('unknown', `${text}, but couldn't list the others`)
     : new Headline('ok', text)
+}
+
+/**
+ * Says why these users can't log in everywhere, as in "app_batch is missing" or "2 missing, 1
+ * locked". A user can be missing on one HSM, and locked on another.
+ * @param names such as `CU:app_batch`
+ */
+function summarizeProblems(listings: Listings, names: readonly string[]): string {
+  const problems: string[] = []
+  for (const rows of rowsByUser(listings)) {
+    if (!names.includes(formatUser(rows[0]))) continue
+    if (listings.some(({ users }) => lacksUser(users, rows[0]))) problems.push('missing')
+    const lockedRow = rows.find(isLocked)
+    if (lockedRow) problems.push(describeLock(lockedRow))
+  }
+  if (names.length === 1) return `${summarizeUsers(names)} is ${formatList(problems)}`
+  return [...groupBy(problems, String)].map(([word, { length }]) => `${length} ${word}`).join(', ')
+}
+
+/** Describes a lock. CMU shows only the number of failed logins, from which lockstep infers it. */
+function describeLock({ locked }: HsmUser): string {
+  return locked ? 'locked' : 'probably locked'
 }
 
 /** Returns the table cell of each user of a cluster, keyed by `canonicalUser`. */
@@ -195,14 +226,10 @@ function describeVariants(
 export function describeUser(row: HsmUser | undefined): Text {
   if (row === undefined) return paint('failed', 'missing')
   const words: Text[] = row.inconsistent.map((attribute) =>
-    paint(
-      'failed',
-      attribute === 'cluster-coverage' ? 'missing on some HSMs' : `inconsistent: ${attribute}`,
-    ),
+    paint('failed', INCONSISTENCIES.get(attribute) ?? `HSMs differ in ${attribute}`),
   )
-  // CMU shows only the number of failed logins, from which lockstep infers a lock.
   if (isLocked(row) && !row.inconsistent.includes('locked'))
-    words.push(paint('failed', row.locked ? 'locked' : 'probably locked'))
+    words.push(paint('failed', describeLock(row)))
   else if (row.loginFailureCount)
     words.push(paint('warning', pluralize(row.loginFailureCount, 'failed login')))
   if (row.mfa) words.push('MFA')

@@ -3,10 +3,11 @@ import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../cli/fl
 import { passwordFlag, UsersCommand, userChangeFlags, userFlag } from '../../cli/users-command.js'
 import { renderPasswordPlan, renderPasswordResult } from '../../cli/views/user-change.js'
 import { PROMPT_SOURCE } from '../../family/settings/password-source.js'
+import type { UserPlan } from '../../users/change-user.js'
 import { setPassword } from '../../users/set-password.js'
 
 const VIEWS = {
-  question: 'Set the password?',
+  question: ({ unlocks }: UserPlan) => (unlocks ? 'Unlock the user?' : 'Set the password?'),
   plan: renderPasswordPlan,
   result: renderPasswordResult,
 }

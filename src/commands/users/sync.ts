@@ -6,7 +6,7 @@ import { renderSyncPlan, renderSyncResult } from '../../cli/views/user-change.js
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import { syncUser } from '../../users/sync-user.js'
 
-const VIEWS = { question: 'Copy the user?', plan: renderSyncPlan, result: renderSyncResult }
+const VIEWS = { question: () => 'Copy the user?', plan: renderSyncPlan, result: renderSyncResult }
 
 const userOrIdFlag = Flags.custom<HsmUserRef | number>({
   helpValue: 'NAME|ID',

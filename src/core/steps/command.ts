@@ -43,6 +43,7 @@ export const COMMANDS_WITH_PLAN = {
   'rotate start': ['new-password', 'skip', 'take-over'],
   'users set-password': ['cluster', 'profile', 'skip', 'user', 'password', 'to', 'admin'],
   'users sync': ['cluster', 'profile', 'user', 'from', 'to', 'admin'],
+  'users unlock': ['cluster', 'profile', 'skip', 'user', 'password', 'to', 'admin'],
 } as const
 
 type FlagTable = typeof COMMANDS_WITHOUT_PLAN & typeof COMMANDS_WITH_PLAN

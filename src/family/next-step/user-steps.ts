@@ -34,6 +34,9 @@ export interface CommandScope {
   readonly passwordSource?: PasswordSource
 }
 
+/** A scope with all of its targets, including any that haven't answered. */
+type ScopeWithTargets = CommandScope & { readonly targets: readonly Target[] }
+
 /** A target's users, and its answer if a typed password was tried there. */
 export interface TriedListing extends UserListing {
   readonly outcome?: 'accepted' | 'refused' | 'locked' | 'missing'
@@ -41,6 +44,12 @@ export interface TriedListing extends UserListing {
 }
 
 type NonEmptyListings = readonly [UserListing, ...UserListing[]]
+
+/** A command that sets a password, and whether `--to` must name its targets. */
+interface PasswordCommand {
+  readonly name: 'users set-password' | 'users unlock'
+  readonly needsTo: boolean
+}
 
 const NONE_ACCEPTS: Step = {
   instruction:
@@ -52,7 +61,7 @@ const KEEP_ADMINS_PASSWORD =
 
 /** Returns the steps for a user whom no family manages, in the order in which to take them. */
 export function stepsForUser(
-  scope: CommandScope,
+  scope: ScopeWithTargets,
   user: HsmUserRef,
   listings: readonly TriedListing[],
 ): Step[] {
@@ -98,7 +107,7 @@ function stepForMissing(
 
 /** Returns the step that sets a password where the user is locked, or the typed one was refused. */
 function stepForPassword(
-  scope: CommandScope,
+  scope: ScopeWithTargets,
   user: HsmUserRef,
   listings: readonly TriedListing[],
 ): Step | null {
@@ -111,10 +120,14 @@ function stepForPassword(
   )
   if (first === undefined) return null
   const to = [first, ...others] as const
-  if (refusing.length === 0)
-    return setPasswordStep(scope, user, to, `To unlock ${user.name}, set its usual password again`)
+  if (refusing.length === 0) {
+    // An unlock finds the locked targets by itself, but only if it can list all of them.
+    const needsTo = listings.length < scope.targets.length || scope.skip.flagValues.length > 0
+    const purpose = `Unlock ${user.name}, by setting its current password again`
+    return setPasswordStep(scope, user, to, purpose, { name: 'users unlock', needsTo })
+  }
 
-  const keep = 'To keep the password that you typed, and lose the other, set it'
+  const keep = 'If yours is the right password, overwrite the other one with it'
   // AWS doesn't say that a sync unlocks a user. And if each Region's secret has the password, a sync
   // could give one Region that of another.
   const canSync =
@@ -199,17 +212,18 @@ export function setPasswordStep(
   user: HsmUserRef,
   listings: NonEmptyListings,
   purpose: string,
+  { name, needsTo }: PasswordCommand = { name: 'users set-password', needsTo: true },
 ): Step {
   const admin = actingAdminFor(scope.family, user, listings)
   if (admin === null) return manualStep(scope, 'change-password', user, listings[0].target, purpose)
   const flags = {
     user: userFlagOf(user),
-    to: targetIdsOf(listings),
+    to: needsTo ? targetIdsOf(listings) : undefined,
     admin,
     skip: scope.skip.flagValues,
     password: passwordFlagOf(scope),
   }
-  return { instruction: `${purpose}:`, command: scope.command('users set-password', flags) }
+  return { instruction: `${purpose}:`, command: scope.command(name, flags) }
 }
 
 /** Returns the step that copies a user, unless no admin could do that. */
