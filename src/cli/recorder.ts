@@ -24,6 +24,7 @@ import type { CommandResult } from '../family/results/command-result.js'
 import { FailedResult, unchangedResult } from '../family/results/command-result.js'
 import type { ChangeFlags } from './flags.js'
 import { extractRecordJson, formatFromExtension, requireOutputPath } from './output-files.js'
+import { logLines } from './terminal/log-lines.js'
 import { Progress } from './terminal/progress.js'
 import type { TerminalIo } from './terminal/terminal-io.js'
 import { renderError } from './views/errors.js'
@@ -257,9 +258,9 @@ export class Recorder {
       progress.apply(event)
       // The login behind each `verified` has an event of its own.
       if (type === 'verified') return
-      const message = 'message' in event ? String(Message.from(event.message)) : null
-      const text = progress.logLine(event, true) ?? message
-      if (text !== null) this.addToTimeline({ family, type, text })
+      const lines = logLines(progress, event, true)
+      if (lines.length === 0 && 'message' in event) lines.push(String(Message.from(event.message)))
+      for (const text of lines) this.addToTimeline({ family, type, text })
     })
   }
 }

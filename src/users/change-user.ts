@@ -155,6 +155,8 @@ export async function changeUser(
     for (const [index, target] of targetsToWrite.entries()) {
       const options = writeOptions(clones, plan.user, target, sent)
       const error = await catchExpected(write({ target, session, admins, options, sent }))
+      if (!error && plan.from)
+        io.report({ type: 'copied', user: formatUser(plan.user), ...locationOf(target) })
       if (!error) continue
       if (Object.keys(sent).length === 0) throw error
       const remainingIds = targetsToWrite.slice(index).map(({ id }) => id)

@@ -81,3 +81,11 @@ test("a plan names the Regions in which --role-name has no effect, and check's s
   await workspace.fleet.fault('action-denied', '--action', 'GetSecretValue', '--region', US)
   expect(await run('check')).toMatch(/lockstep check\n$/)
 })
+
+test("the log of users sync has each HSM's syncUser, and claims no login", async () => {
+  await using workspace = await Workspace.open('cmu', { users: ['other'] })
+  const line = `users:sync --from ${US} --user app_crypto --yes`
+  const { stderr: log } = await runOnFleet(workspace.host(), line)
+  expect(log).toMatch(/\(eu-west-1\): syncUser \d \S+, success reported$/m)
+  expect(log).not.toContain('verified')
+})

@@ -84,7 +84,7 @@ describe('a change', () => {
   test('a skipped Region exits with 6, and progress is timed lines on stderr', async () => {
     const { exitCode, stdout, stderr } = await run('rotate:start --skip eu-west-1 payments -y')
     expect(exitCode).toBe(6)
-    expect(stderr).toMatch(/^\S+Z \S+ \(us-east-1\): user change-password, login succeeded$/m)
+    expect(stderr).toMatch(/^\S+Z \S+ \(us-east-1\): user change-password, login verified$/m)
     expect(stdout).toMatch(/^! Rotated .* on 1 cluster, but not everywhere/)
   })
 

@@ -64,7 +64,7 @@ test('in a job, hook-timeout ends before-change even in a terminal, and the stag
   const screen = startLockstepInTerminal(['rotate', 'start', '--due', '--yes'], workspace.host())
   expect(await screen.ended).toBe(4)
   expect(await workspace.read('hooks.txt')).toBe('start\n')
-  expect(screen.text()).toContain('may still stop applications')
+  expect(screen.text()).toContain('asked applications to stop')
   expect((await workspace.passwords()).hsms).toEqual(['old', 'old'])
 })
 

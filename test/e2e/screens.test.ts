@@ -11,9 +11,14 @@ test('a hook that fails keeps all its lines under its step, and the pause fits t
   })
   const shown = await show(workspace, ROTATE)
   const lines = Array.from({ length: 200 }, (_, at) => `    | ${at + 1}\n`).join('')
-  expect(shown).toContain(`❯ Stage 2 of 2: eu-west-1\n  ❯ Stop applications\n${lines}  ✖ Stop`)
-  expect(shown).toMatch(/✔ Set .*\n.*Published .*\n.*Start .*\n {4}\| started\n.*s of downtime/)
-  expect(shown).not.toContain('◼')
+  expect(shown).toContain(
+    `\nStage 2 of 2: eu-west-1\n  Running before-change\n${lines}  ✖ before-change failed (`,
+  )
+  expect(shown).toMatch(
+    /syncUser .*\n.*Published .*\n.*Running .*\n {4}\| started\n.*✔ Started .*\n.*s of downtime/,
+  )
+  expect(shown).not.toMatch(/[◼❯⠀-⣿]/)
+  expect(shown.match(/exited with code 1/g)).toHaveLength(1)
   expectAtAGlance(shown, /! Paused/)
 })
 
@@ -26,7 +31,7 @@ test('after a kill, status and check fit the screen, and a resume claims no down
   expectAtAGlance(await show(workspace, 'status'), /^✖ The rotation of payments was killed/)
   expectAtAGlance(await show(workspace, 'check'), /^✖ payments isn't ready/)
   const resumed = await show(workspace, 'rotate resume --yes')
-  expect(resumed.match(/\S+(?= after .* of downtime)/g)).toEqual(['eu-west-1'])
+  expect(resumed.match(/\S+(?= works, after .* of downtime)/g)).toEqual(['eu-west-1'])
   expect(resumed).toContain('✔ Rotated the password of app_crypto on 2 clusters')
 })
 
@@ -45,7 +50,7 @@ test("a hook's prompt stays on the screen, and a pipe gets only the JSON", async
     screen.type('please\r')
   }
   await screen.ended
-  expect(screen.text().match(/Stop applications\nWord for \S+ please\n {2}✔ Set/g)).toHaveLength(2)
+  expect(screen.text().match(/before-change\nWord for \S+ please\n {2}✔ Stopped/g)).toHaveLength(2)
   expect(JSON.parse(await workspace.read('out.json')).outcome).toBe('done')
 })
 

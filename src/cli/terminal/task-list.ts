@@ -1,9 +1,6 @@
 import { DefaultRenderer, Listr, ListrLogger, type ListrTask, ProcessOutput } from 'listr2'
 import { printable } from '../../core/text/printable.js'
-import type { LiveTasks } from './progress.js'
-
-/** The most lines of each kind, since listr2 can't erase a list that is taller than the screen. */
-const MAX_LINES = 6
+import type { LiveTasks } from './live-tasks.js'
 
 /**
  * Draws an animated list on stderr, of what is running and what waits.
@@ -21,6 +18,10 @@ export function showTaskList(read: () => LiveTasks): () => Promise<void> {
     override update(): void {
       if (!isRemoved) super.update()
     }
+
+    override create(): string {
+      return fitToHeight(super.create(), process.stderr.rows)
+    }
   }
 
   let remove: () => void
@@ -29,16 +30,12 @@ export function showTaskList(read: () => LiveTasks): () => Promise<void> {
   })
   const { running, waiting, laterStages } = read()
   const tasks = running.map(
-    ([title = ''], index): ListrTask => ({
+    (title, index): ListrTask => ({
       title: printable(title),
       async task(_, task) {
-        function refresh(): void {
-          const [currentTitle, ...details] = read().running[index]?.map(printable) ?? []
-          if (currentTitle) task.title = currentTitle
-          if (details.length > 0) task.output = details.slice(-MAX_LINES).join('\n')
-        }
-        refresh()
-        const timer = setInterval(refresh, 250)
+        const timer = setInterval(() => {
+          task.title = printable(read().running[index] ?? title)
+        }, 250)
         await removed
         clearInterval(timer)
       },
@@ -47,13 +44,16 @@ export function showTaskList(read: () => LiveTasks): () => Promise<void> {
   tasks.push(...waitingTasks(waiting))
   // A stage's title is printed already, above its finished phases. A blank title only indents the
   // rest.
-  const stage: ListrTask = { title: ' ', task: (_, task) => task.newListr(tasks) }
+  const stage: ListrTask = {
+    title: ' ',
+    task: (_, task) => task.newListr(tasks, { concurrent: running.length }),
+  }
 
   // listr2 takes its width from stdout, even if that is a pipe.
   if (!process.stdout.isTTY) process.stdout.columns = process.stderr.columns
   const processOutput = new ProcessOutput(process.stderr, process.stderr)
   const ended = new Listr(laterStages ? [stage, ...waitingTasks(laterStages)] : tasks, {
-    concurrent: running.length,
+    concurrent: laterStages ? 1 : running.length,
     renderer: StderrRenderer,
     rendererOptions: { logger: new ListrLogger({ processOutput }), clearOutput: true },
     // Otherwise, listr2 exits at the first Ctrl-C, in the middle of a write.
@@ -66,6 +66,16 @@ export function showTaskList(read: () => LiveTasks): () => Promise<void> {
   }
 }
 
+/**
+ * Cuts off the end of a list that is too tall, since listr2 can't erase what has scrolled away.
+ * @param rows the terminal's height, of which the cursor needs one row. It's 0 if it isn't known.
+ */
+export function fitToHeight(list: string, rows: number): string {
+  const lines = list.split('\n')
+  if (!rows || lines.length < rows) return list
+  return [...lines.slice(0, rows - 2), '…'].join('\n')
+}
+
 function waitingTasks(titles: readonly string[]): ListrTask[] {
-  return titles.slice(0, MAX_LINES).map((title) => ({ title: printable(title), task() {} }))
+  return titles.map((title) => ({ title: printable(title), task() {} }))
 }

@@ -1,5 +1,5 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
-import { LockstepError, Message } from '../../core/errors/errors.js'
+import { LockstepError, Message, Quotation } from '../../core/errors/errors.js'
 import type { AskSecretOptions, Io, RunEvent } from '../../core/io/io.js'
 import { type GlobalFlags, NO_GLOBAL_FLAGS } from '../../core/steps/global-flags.js'
 import { printable } from '../../core/text/printable.js'
@@ -7,11 +7,14 @@ import type { Secret } from '../../core/text/secret.js'
 import type { PlanSummary } from '../../rotation/model/change.js'
 import type { Block } from '../render/blocks.js'
 import { problem } from '../render/blocks.js'
-import { formatForStream } from '../render/lines.js'
+import { drawLines, formatForStream } from '../render/lines.js'
 import { canRedraw, widthOf } from '../render/style.js'
-import { HookOutput } from './hook-output.js'
-import type { LiveTasks } from './progress.js'
-import { Progress, quotationsOf } from './progress.js'
+import { HookOutput, insertAboveCursor } from './hook-output.js'
+import { type LiveTasks, liveTasksOf } from './live-tasks.js'
+import { logLines } from './log-lines.js'
+import { belowHeading, permanentLines, silentHookLine } from './permanent-lines.js'
+import { Progress } from './progress.js'
+import { describeRunningWait, describeSilentHook } from './progress-wording.js'
 import { askSecret, askYesNo, hasTerminal } from './prompts.js'
 
 /** How long the terminal may stay empty before `PLEASE_WAIT` appears. */
@@ -115,7 +118,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   /** Lets the progress show what a confirmed plan has yet to do. */
   expectChange(plan: PlanSummary): void {
     const progress = this.#progressByFamily.get(plan.family) ?? this.#progress
-    progress.plan = plan
+    progress.expectChange(plan)
   }
 
   /** Animates a line for work that may change something, in place of the previous one. */
@@ -128,23 +131,33 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   /**
    * Emits an event to the listeners, and shows it as progress or as a warning.
    * @param family set for one of several families
+   * @param hook the output of that family's hooks
    */
-  report(rawEvent: RunEvent, family?: string): void {
+  report(rawEvent: RunEvent, family?: string, hook = this.#hookOutput): void {
     const event = withMessage(rawEvent)
     this.emit('event', family ? { family, ...event } : event)
     const progress = this.#progressByFamily.get(family ?? '') ?? this.#progress
-    const { prefix } = progress
     progress.apply(event)
     if (event.type === 'wait-started' && !this.#isLive) this.#remindOfWaits()
+    if (progress.isInHook) hook.watch(() => this.#remindOfHook(progress))
+    else hook.stopWatching()
+    this.#printEvent(progress, event)
+  }
 
-    if (event.type === 'warning')
-      this.note(problem('warning', Message.from(event.message).withPrefix(prefix), event.remedy))
-    else if (event.type === 'signatures-needed')
+  #printEvent(progress: Progress, event: RunEvent): void {
+    const { prefix } = progress
+    if (event.type === 'warning') {
+      const lines = [
+        problem('warning', Message.from(event.message).withPrefix(prefix), event.remedy),
+      ]
+      this.note(...(this.#isLive ? belowHeading(progress, lines) : lines))
+    } else if (event.type === 'signatures-needed')
       this.note(...event.message.withPrefix(prefix).lines, ...event.commands)
-    else if (this.#isLive) this.note(...progress.permanentLines(event))
+    else if (this.#isLive) this.note(...permanentLines(progress, event))
     else {
-      const line = progress.logLine(event, this.#options.verbose)
-      if (line !== null) this.note(withTimestamp(prefix + line), ...quotationsOf(event))
+      const quotations = event.type === 'refused' ? [new Quotation(event.words)] : []
+      for (const line of logLines(progress, event, this.#options.verbose))
+        this.note(withTimestamp(prefix + line), ...quotations)
     }
   }
 
@@ -161,7 +174,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
       flush: () => this.flush(),
       showHookOutput: (chunk) => this.showHookOutput(chunk, hookOutput),
       askSecret: (question, options) => this.askSecret(question, options),
-      report: (event) => this.report(event, family),
+      report: (event) => this.report(event, family, hookOutput),
     }
   }
 
@@ -241,8 +254,23 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   #remindOfWaits(): void {
     this.#reminder ??= setInterval(() => {
       for (const progress of this.#allProgress)
-        for (const line of progress.waitLines()) this.note(withTimestamp(progress.prefix + line))
+        for (const wait of progress.waits.values())
+          this.note(withTimestamp(progress.prefix + describeRunningWait(wait)))
     }, REMINDER_MS).unref()
+  }
+
+  /** Says that a hook is still running. On a terminal, a line that the hook has begun stays whole. */
+  #remindOfHook(progress: Progress): void {
+    // Behind another family's question, the line would be out of date when it's printed.
+    if (this.#openQuestions > 0) return
+    const { stderr } = process
+    const line = this.#isLive
+      ? silentHookLine(progress)
+      : withTimestamp(progress.prefix + describeSilentHook(progress, false))
+    if (canRedraw(stderr) && !this.#options.isJob) {
+      const text = drawLines([line], this.globalFlags, stderr).map(insertAboveCursor).join('')
+      void this.#enqueue(async () => stderr.write(text))
+    } else this.note(line)
   }
 
   #endOpenLine(): void {
@@ -260,8 +288,8 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   }
 
   #tasks(): LiveTasks {
-    if (this.#progressByFamily.size === 0) return this.#progress.tasks()
-    const taskLists = this.#allProgress.map((progress) => progress.tasks())
+    if (this.#progressByFamily.size === 0) return liveTasksOf(this.#progress)
+    const taskLists = this.#allProgress.map(liveTasksOf)
     return {
       running: taskLists.flatMap(({ running }) => running),
       waiting: taskLists.flatMap(({ waiting }) => waiting),

@@ -146,6 +146,8 @@ export type RunEvent =
        * here.
        */
       readonly runningBefore: readonly RegionName[]
+      /** How many HSMs the stage has with CMU, or how many clusters with CloudHSM CLI. */
+      readonly targetCount: number
       readonly later: readonly (readonly RegionName[])[]
     }
   /** The stage has failed with this error. The phases that follow bring the old password back. */
@@ -158,6 +160,8 @@ export type RunEvent =
   | ({ readonly type: 'phase-failed'; readonly isCanceled: boolean } & PhaseScope)
   /** The utility's command, such as `syncUser 6 1`, is being sent. */
   | ({ readonly type: 'write'; readonly command: string } & UserOnHsms)
+  /** The utility has reported success for `users sync`, which has no password to verify. */
+  | ({ readonly type: 'copied' } & UserOnHsms)
   /**
    * A login with the password being set has succeeded. The type is `accepted` if the write had
    * failed, and the HSMs turned out to have the password anyway.

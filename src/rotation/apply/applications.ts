@@ -86,7 +86,7 @@ export async function stopApplications(
     if (error === undefined) continue
     if (!(error instanceof HookFailure)) throw error
     if (error.hasTimedOut || family.io.signal.aborted) {
-      const message = `before-change was ended, but what it has begun may still stop applications in ${goal.region.name}.`
+      const message = `If before-change has already asked applications to stop, they may stop late. After this run, check that those in ${goal.region.name} are running.`
       family.io.report({ type: 'warning', message })
     }
     throwIfInterrupted(family.io.signal)

@@ -204,6 +204,7 @@ async function runStages(run: Run): Promise<void> {
       stage: index + 1,
       regions,
       runningBefore,
+      targetCount: clustersOf(goals).flatMap(({ targets }) => targets).length,
       later,
     })
     const stage = beginStage(run, goals)

@@ -79,8 +79,10 @@ export class Retries {
    */
   async pauseAfter({ code, text }: LockstepError, pauseMs: number): Promise<void> {
     const { clock, io } = this.family
+    // The progress has just shown that a hook has failed, below the hook's own output.
+    const cause = code === 'HOOK_FAILED' ? '' : `${text.headline}. `
     const message = new Message(
-      `${text.headline}. lockstep tries again in ${formatDuration(pauseMs)}.`,
+      `${cause}lockstep tries again in ${formatDuration(pauseMs)}.`,
       code === 'AWS_UNREACHABLE' &&
         "If the Region is lost, don't wait: fail over from another terminal.",
     )

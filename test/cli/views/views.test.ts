@@ -6,6 +6,7 @@ import type { Block } from '../../../src/cli/render/blocks.js'
 import { paragraphs, Table } from '../../../src/cli/render/blocks.js'
 import { formatForStream } from '../../../src/cli/render/lines.js'
 import { canRedraw, joinText, paint, timeText } from '../../../src/cli/render/style.js'
+import { permanentLines } from '../../../src/cli/terminal/permanent-lines.js'
 import { Progress } from '../../../src/cli/terminal/progress.js'
 import { changeView, stepsToStart } from '../../../src/cli/views/change-result.js'
 import { renderCheckPage } from '../../../src/cli/views/check-page.js'
@@ -17,7 +18,6 @@ import { describeNotes } from '../../../src/cli/views/plan-notes.js'
 import { planHeadline, planQuestion } from '../../../src/cli/views/plan-wording.js'
 import { renderStatus } from '../../../src/cli/views/status.js'
 import { ERROR_CODES, exitCodeOf, LockstepError } from '../../../src/core/errors/errors.js'
-import type { RunEvent } from '../../../src/core/io/io.js'
 import { ExternalCommand, LockstepCommand } from '../../../src/core/steps/command.js'
 import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
 import type { ChangeResult, PlanSummary } from '../../../src/rotation/model/change.js'
@@ -127,31 +127,6 @@ describe('screens', () => {
     await world.change('rotate', { skip: skipping(EU), reason: 'CHG-1234' })
     const status = await world.run(readStatus)
     expectScreen('status.txt', screenOfStatus(status))
-  })
-
-  test('a running stage is a task with its commands under it, and the later stages follow', async () => {
-    const world = new World({ utility: 'cmu' })
-    await world.change('rotate')
-    const progress = new Progress()
-    progress.plan = lastPlan(world)
-    const firstSync = world.events.findIndex(
-      (event) => 'command' in event && event.command.startsWith('sync'),
-    )
-    for (const event of world.events.slice(0, firstSync + 1)) progress.apply(event)
-    const { running, waiting, laterStages = [] } = progress.tasks()
-    expectScreen('rotate-running.txt', [...running.flat(), ...waiting, ...laterStages])
-  })
-
-  test('a wait says for what it is, and counts down until it ends', () => {
-    using now = jest.spyOn(Date, 'now').mockReturnValue(0)
-    const progress = new Progress()
-    const wait: RunEvent = { type: 'wait-started', what: 'hsm-a', until: '1970-01-01T00:02:00Z' }
-    progress.apply(wait)
-    expect(progress.logLine(wait, false)).toBe('Waiting for hsm-a (2m left)')
-    now.mockReturnValue(75_000)
-    expect(progress.tasks().running).toEqual([['Waiting for hsm-a (45s left)']])
-    progress.apply({ type: 'wait-ended', what: 'hsm-a' })
-    expect(progress.tasks().running).toEqual([])
   })
 })
 
@@ -265,10 +240,10 @@ function lastPlan(world: World): PlanSummary {
 function screenOfRun(world: World, result: ChangeResult): string {
   using _ = jest.spyOn(Date, 'now').mockReturnValue(world.time.now())
   const progress = new Progress()
-  progress.plan = lastPlan(world)
+  progress.expectChange(lastPlan(world))
   const steps = world.events.flatMap((event) => {
     progress.apply(event)
-    return progress.permanentLines(event)
+    return permanentLines(progress, event)
   })
   return onTerminal(
     paragraphs(renderPlan(lastPlan(world)), steps, renderResults([result], changeView())),

@@ -1,0 +1,186 @@
+import { beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { drawLines } from '../../../src/cli/render/lines.js'
+import { type LiveTasks, liveTasksOf } from '../../../src/cli/terminal/live-tasks.js'
+import { logLines } from '../../../src/cli/terminal/log-lines.js'
+import { permanentLines } from '../../../src/cli/terminal/permanent-lines.js'
+import { Progress } from '../../../src/cli/terminal/progress.js'
+import { fitToHeight } from '../../../src/cli/terminal/task-list.js'
+import type { RunEvent } from '../../../src/core/io/io.js'
+import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
+import type { PlanSummary } from '../../../src/rotation/model/change.js'
+import { expectScreen } from '../../assertions/screens.js'
+import { EU, US, USER } from '../../world/layout.js'
+import { rotatedWorld, World } from '../../world/world.js'
+
+beforeEach(() => {
+  Object.assign(process.env, { LC_ALL: 'C.UTF-8', FORCE_COLOR: '1', NO_COLOR: '' })
+})
+
+describe('what stays', () => {
+  test("a stage's title is bold, and has no mark", () => {
+    const lines = drawLines(permanentLines(new Progress(), firstStageOf(2)), NO_GLOBAL_FLAGS, {})
+    expect(lines).toEqual(['', '\x1b[1mStage 1 of 2: us-east-1\x1b[22m'])
+  })
+
+  test('a terminal lists six HSMs and counts seven, but a log lists them all', async () => {
+    const clusters = [
+      { region: US, hsms: 7 },
+      { region: EU, hsms: 6 },
+    ]
+    const { screen, log, lists } = replay(await rotatedWorld({ utility: 'cmu', clusters }))
+    expect(screen).toContain('✔ syncUser on 6 HSMs, login verified')
+    expect(screen.match(/✔ hsm-/g)).toHaveLength(6)
+    expect(log.match(/syncUser \d+ \d+, login verified/g)).toHaveLength(12)
+    expect(lists.flatMap(({ running }) => running)).toContain('Set the password (3 of 7 done)')
+  })
+
+  test.each([
+    3, 7,
+  ])('after a failure among %i HSMs, each that got a write has one line', async (hsms) => {
+    const world = new World({ utility: 'cmu', clusters: [{ region: US, hsms }] })
+    await world.change('rotate')
+    const events = world.events.slice(
+      0,
+      world.events.findLastIndex(({ type }) => type === 'verified'),
+    )
+    events.push({ type: 'phase-failed', phase: 'set', isCanceled: false })
+    const { screen, log } = replay(world, { events })
+    expect(screen.match(/✔ hsm-/g)).toHaveLength(hsms - 1)
+    expect(screen).toMatch(/\? hsm-.*not confirmed\n {2}✖ Failed to set the password$/)
+    expect(log).toMatch(/not confirmed\nFailed to set the password$/)
+  })
+
+  test('the line of a user who was copied back has its syncUser', async () => {
+    const world = await rotatedWorld({ utility: 'cmu' })
+    world.hsms.deleteUser(USER, world.hsms.in(EU)[0]?.hsmId)
+    await world.change('repair')
+    expect(replay(world).screen).toMatch(
+      /✔ hsm-\w+ {2}syncUser \d \d, changePswd {2}login verified/,
+    )
+  })
+
+  test('a change that begins again after a mistyped password shows the same details', async () => {
+    const world = await rotatedWorld({ utility: 'cmu', hooks: true })
+    const firstTry: RunEvent[] = [
+      { type: 'phase-started', phase: 'prepare' },
+      { type: 'phase-failed', phase: 'prepare', isCanceled: false },
+      { type: 'change-ended' },
+    ]
+    const retyped = replay(world, { events: [...firstTry, ...world.events] })
+    expect(retyped.screen).toBe(replay(world).screen)
+    expect(retyped.lists.slice(firstTry.length)).toEqual(replay(world).lists)
+  })
+
+  test('a before-change that fails gets a cross, and no stop or downtime is claimed', async () => {
+    const world = new World({ hooks: true })
+    world.calls.at({ name: 'before-change' }, 'deny')
+    await world.change('rotate')
+    const { screen } = replay(world)
+    expect(screen).toContain('✖ before-change failed (0s)')
+    expect(screen).not.toMatch(/Stopped|downtime|the hook/)
+  })
+
+  test('the repetitions of after-change leave its error to the last screen', async () => {
+    const world = new World({ hooks: true })
+    world.calls.failAfterChange(US)
+    await world.change('rotate')
+    expect(replay(world).screen.match(/✖ after-change failed/g)).toHaveLength(3)
+    expect(JSON.stringify(world.events)).not.toContain('the hook after-change')
+  })
+
+  test('with alternating users, applications are restarted, and have no downtime', async () => {
+    const keys = [{ label: 'card', owner: USER }]
+    const shown = replay(await rotatedWorld({ alternate: true, hooks: true, keys }))
+    expect(shown.screen).toContain('✔ Restarted applications')
+    expect(JSON.stringify(shown)).not.toMatch(/down|Stop/)
+  })
+
+  test("a cold Region isn't said to work", async () => {
+    const clusters = [
+      { region: US, hsms: 1 },
+      { region: EU, hsms: 0 },
+    ]
+    const { screen } = replay(await rotatedWorld({ hooks: true, clusters }))
+    expect(screen.match(/.*work.*/g)).toEqual(['  ✔ us-east-1 works, after 1s of downtime'])
+  })
+
+  test('with several families and users, a line names its family, Region and user', async () => {
+    const clusters = [{ region: US, hsms: 2 }]
+    const world = await rotatedWorld({
+      utility: 'cmu',
+      hooks: true,
+      users: [USER, 'batch'],
+      clusters,
+    })
+    expectScreen('rotate-all-progress.txt', replay(world, { prefix: 'payments: ' }).screen)
+  })
+})
+
+describe('the live list', () => {
+  test("it has the running command, the stage's other steps and the later stages", async () => {
+    const { lists } = replay(await rotatedWorld({ utility: 'cmu', hooks: true }))
+    const list = lists.find(({ running }) => running.join().includes('syncUser'))
+    expectScreen(
+      'rotate-running.txt',
+      [list?.running, list?.waiting, list?.laterStages].flat().join('\n'),
+    )
+  })
+
+  test('of many later stages, it names three and counts the rest', () => {
+    const progress = new Progress()
+    progress.apply(firstStageOf(30))
+    progress.apply({ type: 'phase-started', phase: 'set' })
+    expect(liveTasksOf(progress).laterStages?.slice(2)).toEqual([
+      'Stage 4 of 30: eu-west-1',
+      '26 more stages',
+    ])
+  })
+
+  test.each([
+    23, 24, 100,
+  ])('with %i lines, it leaves the last of 24 rows to the cursor', (length) => {
+    const list = Array(length).fill('family').join('\n')
+    expect(fitToHeight(list, 24).split('\n')).toHaveLength(23)
+  })
+
+  test('a wait says for what it is, and counts down until it ends', () => {
+    using now = jest.spyOn(Date, 'now').mockReturnValue(0)
+    const progress = new Progress()
+    const wait: RunEvent = { type: 'wait-started', what: 'hsm-a', until: '1970-01-01T00:02:00Z' }
+    progress.apply(wait)
+    expect(logLines(progress, wait, false)).toEqual(['Waiting for hsm-a (2m left)'])
+    now.mockReturnValue(75_000)
+    expect(liveTasksOf(progress).running).toEqual(['Waiting for hsm-a (45s left)'])
+    progress.apply({ type: 'wait-ended', what: 'hsm-a' })
+    expect(liveTasksOf(progress).running).toEqual([])
+  })
+})
+
+/** Returns what the last run leaves on a terminal and in a log, and the list after each event. */
+function replay(world: World, { events = world.events, prefix = '' } = {}) {
+  using _ = jest.spyOn(Date, 'now').mockReturnValue(world.time.now())
+  const progress = new Progress(prefix)
+  progress.expectChange(world.plans.at(-1) as PlanSummary)
+  const screen: string[] = []
+  const log: string[] = []
+  const lists: LiveTasks[] = []
+  for (const event of events) {
+    progress.apply(event)
+    screen.push(...drawLines(permanentLines(progress, event), NO_GLOBAL_FLAGS))
+    log.push(...logLines(progress, event, false))
+    lists.push(liveTasksOf(progress))
+  }
+  return { screen: screen.join('\n'), log: log.join('\n'), lists }
+}
+
+function firstStageOf(count: number): RunEvent {
+  const later = Array(count - 1).fill([EU])
+  return {
+    type: 'stage-started',
+    stage: 1,
+    regions: [US],
+    runningBefore: [US],
+    targetCount: 1,
+    later,
+  }
+}
