@@ -44,7 +44,7 @@ test('the history says whether a password was generated or given', async () => {
     currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }],
     pauseBefore: EU,
   })
-  expect((await readHistory(world)).at(-1)).toBe('adopted password, unfinished')
+  expect((await readHistory(world)).at(-1)).toBe('stored current password, unfinished')
 })
 
 test.each([
@@ -82,13 +82,13 @@ test.each([
   expect(endTimesOf(world)).toEqual([endedAt, endedAt, endedAt])
 })
 
-test('a rotation whose last stage is undone is replaced by its rollback, and never ends', async () => {
+test('a rotation whose last stage is undone counts as rolled back after its rollback, and never ends', async () => {
   const world = await rotatedWorld({ hooks: true })
   world.calls.at({ name: 'before-change', region: AP }, 'deny')
   expect((await world.change('rotate')).undone).toEqual([AP])
   await world.change('rollback')
   expect((await readHistory(world)).slice(1)).toEqual([
-    'rotation to a generated password, replaced',
+    'rotation to a generated password, rolled back',
     'rollback, done',
   ])
 })

@@ -8,7 +8,7 @@ import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs, Table } from '../render/blocks.js'
 
 const KIND_LABELS: Record<HistoryEntry['kind'], string> = {
-  adopt: 'adopted password',
+  adopt: 'stored current password',
   rotate: 'rotation',
   'rotate-admin': 'admin rotation',
   rollback: 'rollback',
@@ -56,7 +56,7 @@ export function historyTable(history: readonly HistoryEntry[], inFull: boolean):
   const rows = history.map((entry) => [
     formatMinute(entry.at).replace(' UTC', ''),
     describeEntry(entry, inFull),
-    entry.result,
+    entry.result.replace('-', ' '),
     inFull ? entry.by : shortCallerName(entry.by),
     entry.reason ?? '',
   ])

@@ -3,7 +3,7 @@
 
 import { distinctBy, groupBy } from '../../core/collections.js'
 import type { RegionName } from '../../core/ids.js'
-import type { DecisionKind, Outage, RegionState } from '../state/document.js'
+import type { Decision, DecisionKind, Outage, RegionState } from '../state/document.js'
 import {
   FIRST_ADOPTION_TIME,
   generationById,
@@ -21,10 +21,11 @@ export interface HistoryEntry {
    * How it has ended:
    * - `done`: every Region has got the password, or the family has failed back.
    * - `unfinished`: a change or a failback hasn't reached every Region yet.
-   * - `replaced`: a later change or failover came before it was done.
+   * - `rolled-back`: a rotation was rolled back before it was done.
+   * - `replaced`: any other change or failover came before it was done.
    * - `ongoing`: the family is still failed over.
    */
-  readonly result: 'done' | 'unfinished' | 'replaced' | 'ongoing'
+  readonly result: 'done' | 'unfinished' | 'rolled-back' | 'replaced' | 'ongoing'
   /** When it was done. Null for any other result. */
   readonly endedAt: string | null
   /** The caller's ARN, and after "as" the role that it has assumed. */
@@ -67,13 +68,18 @@ function newestFirst(entries: HistoryEntry[]): HistoryEntry[] {
 function decisionEntries(history: History): HistoryEntry[] {
   // The first adoption has only stored the password from before lockstep.
   const decisions = history.decisions.filter(({ at }) => at !== FIRST_ADOPTION_TIME)
-  return decisions.map((decision) => {
+  return decisions.map((decision, index) => {
     const { kind, generation, endedAt = null } = decision
-    const resultIfNotDone = decision === decisions.at(-1) ? 'unfinished' : 'replaced'
-    const result = endedAt ? 'done' : resultIfNotDone
+    const result = resultOfDecision(decision, decisions[index + 1])
     const isGiven = generationById(history, generation)?.isGiven
     return { kind, ...attributionOf(decision), result, endedAt, generation, isGiven }
   })
+}
+
+function resultOfDecision({ kind, endedAt }: Decision, next?: Decision): HistoryEntry['result'] {
+  if (endedAt) return 'done'
+  if (next === undefined) return 'unfinished'
+  return kind === 'rotate' && next.kind === 'rollback' ? 'rolled-back' : 'replaced'
 }
 
 /**
