@@ -216,7 +216,7 @@ function reportMissingPasswords(health: RegionHealth, published: readonly Creden
       findings.add(
         'unknown',
         'PASSWORD_UNKNOWN',
-        `lockstep has no password of ${user} to try in ${name}`,
+        `lockstep doesn't know the password of ${user} in ${name}, so it can't log in`,
         { needs: 'repair' },
       )
     else

@@ -22,10 +22,14 @@ export default class ShowStatus extends FamilyCommand {
   async run(): Promise<StatusReport> {
     const { args, flags } = await this.parse(ShowStatus)
     this.aws.listingCache.enable()
-    const report = await readStatusReport(await this.openFamilies(args.family))
+    const selected = await this.openFamilies(args.family)
+    const report = await readStatusReport(selected)
+    const alternating = selected.opened.flatMap(({ settings }) =>
+      settings.alternate ? settings.name : [],
+    )
     const { families, errors } = report
     this.io.note(...errors.flatMap((error) => [...renderError(error), '']))
-    this.print(...renderStatus(families, flags.verbose))
+    this.print(...renderStatus(families, flags.verbose, alternating))
     const regions = families.flatMap((status) => status.regions)
     if (regions.some(({ state }) => state === 'unknown')) process.exitCode = EXIT.nothingChanged
     if (errors.length > 0) process.exitCode = exitCodeOf(errors[0])

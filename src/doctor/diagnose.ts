@@ -139,7 +139,7 @@ function stepForProblems(
   const problems = checks.filter(({ code }) => code !== null)
   if (problems.length === 0) return null
   const recheckStep = {
-    instruction: 'When you have fixed that, look again:',
+    instruction: 'When you have fixed that, check again:',
     command: doctorCommand,
   }
   return problems.find(needsInit)?.remedy ?? recheckStep
@@ -223,7 +223,7 @@ async function checkUsers(
 async function checkHooks({ hooks, settings }: FamilyContext): Promise<string> {
   await hooks.requireValidSyntax()
   await hooks.requireFirstCommands()
-  return `Bash can read the hooks of ${settings.name}, but hasn't run them`
+  return `the hooks of ${settings.name} have valid Bash syntax, but weren't run`
 }
 
 async function checkClusterActive(cluster: Cluster): Promise<string> {
@@ -238,7 +238,7 @@ async function checkUtility(client: HsmClient): Promise<string> {
 
 async function checkIdentity(aws: Aws, scope: AwsScope): Promise<string> {
   const arn = await aws.fetchCallerArn(scope)
-  return (await aws.isSimulated(scope)) ? `SIMULATOR ${arn}` : arn
+  return (await aws.isSimulated(scope)) ? `${arn} (simulator)` : arn
 }
 
 /**

@@ -73,6 +73,7 @@ async function checkCertificates(
       unchecked: `${caFile} isn't the issuer of ${cluster.clusterId}, but the utility accepts it, so it may be the root of a chain`,
     }
   const expiry = readCaExpiry(caFile, cluster)
-  if (expiry === null) return { unchecked: `${caFile} isn't on this host` }
+  if (expiry === null)
+    return { unchecked: `${caFile} isn't on this host, so lockstep didn't check it` }
   return `${caFile} expires on ${formatDay(expiry)}`
 }

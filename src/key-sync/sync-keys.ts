@@ -146,11 +146,7 @@ export async function syncKeys(
   throwIfInterrupted((families.opened[0] as FamilyContext).io.signal)
   const plans = withoutErrors(planResults.map(({ result }) => result))
   if (plans.length === planResults.length && plans.every(({ from }) => from.length === 0))
-    throw new LockstepError(
-      'USAGE',
-      'found no two running clusters that CloudHSM CLI could copy between',
-      'In --from and --to, name Regions that have HSMs, and are not lost. If lockstep uses CMU, install CloudHSM CLI, and set "utility: cloudhsm-cli" in lockstep.yaml.',
-    )
+    throw nothingToCompareError(plans)
 
   const plansWithWork = plans.filter(hasWork)
   if (plansWithWork.length > 0) requireExceptedExist(plans, request.except)
@@ -191,6 +187,35 @@ export async function confirmAndSync(
   return (await confirm(summarizeKeySync(plan, 'planned')))
     ? applyKeySync(plan)
     : summarizeKeySync(plan, 'declined')
+}
+
+/** Returns the error for a sync in which no family could compare any keys, with the reason. */
+function nothingToCompareError(plans: readonly KeySyncPlan[]): LockstepError {
+  // Nothing was listed, so the only possible failure is a utility without commands for keys.
+  if (plans.some(({ listingFailures }) => listingFailures.all.length > 0))
+    return new LockstepError(
+      'USAGE',
+      "CMU can't compare or copy keys",
+      'Install CloudHSM CLI, and set "utility: cloudhsm-cli" in lockstep.yaml.',
+    )
+  const headline = 'a sync needs two running clusters, one to copy from and one to copy to'
+  const coldRegions = plans
+    .flatMap(({ allRegions }) => readableRegions(allRegions))
+    .flatMap(({ name, clusters }) => (clusters.every(isCold) ? name : []))
+  if (coldRegions.length === 0)
+    return new LockstepError(
+      'USAGE',
+      headline,
+      'Check the Regions in lockstep.yaml, and any that you have named in --from, --to or --skip.',
+    )
+  return new LockstepError(
+    'USAGE',
+    new Message(
+      headline,
+      `There are no HSMs in ${formatList([...new Set(coldRegions)])}. A cold Region gets its keys from its backup when you start it.`,
+    ),
+    'To give it newer keys, follow "Keep a cold Region up to date" in docs/disaster-recovery.md.',
+  )
 }
 
 /** Resolves `--from` and `--to` for one family, and plans its sync. */
@@ -353,7 +378,9 @@ function reportUnfinished(
         ? `copy ${pluralize(keys.length, 'key')} from ${formatCluster(gap.from)} to ${formatCluster(gap.to)}`
         : `share ${pluralize(keys.length, 'key')} with ${gap.user.name} on ${formatCluster(gap.to)}`
     const headline =
-      result === 'failed' ? `couldn't ${action}` : `didn't get to ${action}, or to confirm that`
+      result === 'failed'
+        ? `couldn't ${action}`
+        : `stopped before it could ${action} and verify the result`
     const message = new Message(
       headline,
       keysDetail(keys),
@@ -443,7 +470,12 @@ export function summarizeKeySync(
   const skipFindings = new Findings(null)
   if (skipped.length > 0 && from.length > 0) {
     const message = `${formatList(skipped)} may still lack keys, since lockstep leaves out what is skipped or lost`
-    skipFindings.add('unknown', 'NOT_CHECKED', message, 'Sync again when nothing is left out.')
+    skipFindings.add(
+      'unknown',
+      'NOT_CHECKED',
+      message,
+      'Sync again when you can include every Region and HSM.',
+    )
   }
   const findings = [...listingFailures.all, ...skipFindings.all]
   const changed = keys.some(({ result }) => result !== 'planned' && result !== 'held-back')

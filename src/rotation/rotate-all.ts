@@ -82,7 +82,10 @@ export async function rotateAll(
       return heldBack ?? runChange(family, rotationKind(), { ...request, skip })
     }
     if (!everyMs)
-      return { ...unchangedResult(name, 'unscheduled'), reason: 'its settings have no "every"' }
+      return {
+        ...unchangedResult(name, 'unscheduled'),
+        reason: '"every" is not set in lockstep.yaml',
+      }
     const change = await findDueChange(family)
     if ('outcome' in change) return change
     const heldBack = await resultIfHeldBack(family, skip, holds)
@@ -181,7 +184,7 @@ function unreachedResult(name: string, holds: Holds): CommandResult {
   }
   return {
     ...unchangedResult(name, 'blocked'),
-    reason: 'a signal ended the run before its turn',
+    reason: 'the run was interrupted before this family',
     next: hold?.next ?? seeStatus,
   }
 }

@@ -235,7 +235,7 @@ function toChangeResult(
   const takeover = errors.find((candidate) => candidate?.code === 'IN_USE')
   if (takeover)
     throw takeover.appendRemedy({
-      instruction: 'See how far it is:',
+      instruction: 'See how far the change has got:',
       command: family.command('status'),
     })
 

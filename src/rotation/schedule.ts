@@ -152,7 +152,7 @@ function findObjection(
   const unlisted = notes.find((note) => note.type === 'unlisted-clones')
   if (unlisted) {
     return {
-      reason: `it doesn't list a new, running clone (${formatList(unlisted.clusters)})`,
+      reason: `a new, running clone is missing from lockstep.yaml (${formatList(unlisted.clusters)})`,
       next: toStep(adviseListingClones(adviceInputs(family, allRegions, Skip.NOTHING)), family),
     }
   }
@@ -207,7 +207,7 @@ function findJobBlocker(status: Status, states: readonly RegionState[]): string 
     )
     return wasBegunByJob
       ? null
-      : 'a change is unfinished that a person began, or took over from a job'
+      : 'a person has worked on the unfinished change, so a person must finish it'
   }
   if (status.state === 'empty') {
     // A first rotation needs the current password from a secret. Without it, there would be no

@@ -36,6 +36,6 @@ export function describeKilledSession({ keptMs, waitForLogout }: KilledSession):
   if (waitForLogout === null)
     return `The HSMs refused a new password for over ${formatDuration(KILLED_SESSION_LIMIT_MS)} after a session was killed. Your applications must log out before they end.`
   if (keptMs === 0)
-    return `A killed session held the rotation up for 0s, so the default wait-for-logout of ${waitForLogout} is enough.`
+    return `The HSMs accepted a new password right after a logged-in client was killed, so the default wait-for-logout of ${waitForLogout} is enough.`
   return `The HSMs kept a killed session for about ${formatDuration(keptMs)}. Set wait-for-logout to at least ${waitForLogout} in lockstep.yaml.`
 }

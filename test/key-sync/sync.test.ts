@@ -70,6 +70,34 @@ describe('keys sync', () => {
     expect(labelsByRegion(world)).toEqual([LABELS, ['aes'], ['aes']])
   })
 
+  test.each([
+    [[EU], [EU, US], `${US} has every key of ${EU}`],
+    [[US], [], `${EU} and ${AP} have every key of ${US}`],
+    [[US, EU], [US], `${US} has every key of ${EU}`],
+    [[US, EU], [US, EU], `${US} and ${EU} have the same keys`],
+    [[US], [US], `The keys within ${US} are in sync. No other Region was compared.`],
+  ])('with nothing to copy from %j to %j, says: %s', async (from, to, text) => {
+    const world = await withNewKeys(US, { alternate: true })
+    await sync(world)
+    const result = await sync(world, { from, to })
+    expect(KEYS_VIEW.verdict([result], 1)).toEqual({ tone: 'ok', text })
+  })
+
+  test.each<[Layout, string]>([
+    [
+      {
+        clusters: [
+          { region: US, hsms: 2 },
+          { region: EU, hsms: 0 },
+        ],
+      },
+      'gets its keys from its backup',
+    ],
+    [{ utility: 'cmu' }, "CMU can't"],
+  ])("says why it can't compare the keys of %j", async (layout, reason) => {
+    expect((await errorOf(sync(await rotatedWorld(layout)))).message).toContain(reason)
+  })
+
   test('copies only from --from, and only to --to', async () => {
     const world = await withNewKeys(EU)
     world.hsms.makeKey(AP, 'other')

@@ -603,7 +603,7 @@ describe('a rollback', () => {
   test('needs --current-password in a first rotation without a secret', async () => {
     const worldWithoutFlag = await rotatedWorld({ secrets: 'none' })
     expect(describeNotes(worldWithoutFlag.plans[0]?.notes ?? [])).toContainEqual(
-      expect.stringContaining('able to roll back'),
+      expect.stringContaining("can't roll back"),
     )
     expect((await errorOf(worldWithoutFlag.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
 
@@ -808,7 +808,7 @@ describe('with alternate', () => {
       expect(shares).toEqual(world.hsms.all.map(() => [next]))
     }
     expect(describeNotes(world.plans.at(-1)?.notes ?? [])).toContainEqual(
-      expect.stringContaining('shares its keys'),
+      expect.stringContaining("the other user's keys"),
     )
   })
 

@@ -126,7 +126,7 @@ describe('--due', () => {
   })
 
   test.each<[string, (world: World) => unknown]>([
-    ['a person began', (world) => world.change('rotate', { pauseBefore: EU })],
+    ['a person must finish it', (world) => world.change('rotate', { pauseBefore: EU })],
     ['eu-west-1 needs a repair', (world) => world.change('rotate', { skip: skipping(EU) })],
     ['rolled back', (world) => world.change('rollback')],
     ["lockstep didn't set", (world) => world.overwriteSecret(EU, new Secret('from-a-template'))],

@@ -269,7 +269,7 @@ async function takeStep(
   const lost = manualCredentials.find(
     (credential) => !includesCredential(typed, credential) && !isInPlace(scenario, credential),
   )
-  if (lost && !/Rotate the password of|Replaces +any password set by hand/.test(planText))
+  if (lost && !/Rotate the password of|this overwrites it/.test(planText))
     checker.fail(
       10,
       `a step replaces a person's password in ${lost.place}, and its plan hasn't said so`,
@@ -289,7 +289,7 @@ function warnsOfAddedUser(
   return (
     editor.made.includes('add-user') &&
     !hasAllCredentials(world.settings, published) &&
-    planText.includes('where a login fails')
+    planText.includes('If a login fails')
   )
 }
 

@@ -26,7 +26,7 @@ import { renderSteps } from './step.js'
 const TERMS = new Facts(
   [
     'Ready',
-    'At the time of the check, nothing that it looked at would fail if the other Regions were lost.',
+    'As far as the check could tell, each Region could have carried on without the others.',
   ],
   ['Not ready', 'The check found a problem. The Regions may still have worked.'],
   [

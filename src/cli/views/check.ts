@@ -11,7 +11,7 @@ import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, problem, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { cellOf, paint, timeText } from '../render/style.js'
-import { listProblems, problemsOf, renderHiddenNotesHint } from './findings.js'
+import { listProblems, MAX_PRINTED_NOTES, problemsOf, renderHiddenNotesHint } from './findings.js'
 import { describePasswordAge, renderOutage } from './status.js'
 import { renderSteps } from './step.js'
 
@@ -41,7 +41,7 @@ export const LOGIN_CELLS: Record<Condition, Text> = {
 }
 
 /**
- * The notes that a screen always shows, because they cost money or keys. The others are counted.
+ * The notes that a screen always shows, because they cost money or keys. The others are minor.
  */
 const SHOWN_NOTES: readonly Finding['code'][] = ['STARTED', 'OLD_BACKUP']
 
@@ -131,21 +131,22 @@ function describeReadiness({ family, state, regions, accepted }: FamilyCheck): s
   return `${family} is ready${where}: logins work on ${formatTargetCount(accepted)}`
 }
 
-/** Lists the families' findings. `verbose` adds the notes, and what wasn't checked. */
+/** Lists the families' findings. `verbose` shows every note, and what wasn't checked. */
 export function renderProblems(families: readonly FamilyCheck[], verbose: boolean): Block[] {
-  const isHidden = ({ severity, code }: Finding) =>
-    severity === 'note' && !verbose && !SHOWN_NOTES.includes(code)
+  const isMinor = ({ severity, code }: Finding) =>
+    severity === 'note' && !SHOWN_NOTES.includes(code)
+  const minorNotes = listProblems(families, ({ findings }) =>
+    problemsOf(findings.filter(isMinor), null),
+  )
+  const showsAllNotes = verbose || minorNotes.length <= MAX_PRINTED_NOTES
   const problems = listProblems(families, ({ findings, next, outage, notChecked }) => {
     const shownFindings = findings.filter(
-      (finding) => !isHidden(finding) && finding.code !== 'FAILED_OVER',
+      (finding) => (showsAllNotes || !isMinor(finding)) && finding.code !== 'FAILED_OVER',
     )
     const gaps = verbose ? notChecked.map((what) => problem('warning', `Not checked: ${what}`)) : []
     return [...renderOutage(outage), ...problemsOf(shownFindings, next, verbose), ...gaps]
   })
-  const { length } = listProblems(families, ({ findings }) =>
-    problemsOf(findings.filter(isHidden), null),
-  )
-  return [...problems, ...renderHiddenNotesHint(length)]
+  return [...problems, ...renderHiddenNotesHint(showsAllNotes ? 0 : minorNotes.length)]
 }
 
 /** Lists the Regions that work. Empty if no Region is known to work. */

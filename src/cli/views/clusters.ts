@@ -29,10 +29,10 @@ export function renderClusters(
     ...clones.map(({ clusters, evidence }) => [
       'These are clones of each other:',
       clusterTable(clusters, verbose),
-      ...(verbose ? evidence.map((fact) => `Why: ${fact}`) : []),
+      ...(verbose ? evidence.map((fact) => `Evidence: ${fact}`) : []),
     ]),
     withoutClones.length > 0 && [
-      'No clone of these was found:',
+      'The search found no clones of these clusters:',
       clusterTable(withoutClones, verbose),
     ],
     verbose && hsmTable(discovery.clusters),

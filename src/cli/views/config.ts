@@ -46,7 +46,7 @@ export function renderConfig(
     renderSteps(
       ...(changed
         ? stepsToTry(result, out, installation)
-        : [{ instruction: 'Run this without --check, which writes the file.' }]),
+        : [{ instruction: 'To write the file, run this command without --check.' }]),
     ),
   )
 }

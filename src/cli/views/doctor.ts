@@ -9,7 +9,7 @@ import type { Block, Fact } from '../render/blocks.js'
 import { Facts, Headline, paragraphs, problem, Table } from '../render/blocks.js'
 import type { Text } from '../render/style.js'
 import { paint } from '../render/style.js'
-import { renderHiddenNotesHint } from './findings.js'
+import { MAX_PRINTED_NOTES, renderHiddenNotesHint } from './findings.js'
 import { renderSteps } from './step.js'
 
 /** The checks that are made in each Region. */
@@ -24,7 +24,7 @@ const TOPICS: readonly DoctorCheck['topic'][] = [
 
 /**
  * The notes that are always shown: about a utility without `--config`, an untried route, and who
- * can read the state. The others are only counted.
+ * can read the state. The others are minor.
  */
 const SHOWN_NOTES: readonly DoctorCheck['topic'][] = ['utility', 'route', 'state']
 
@@ -32,8 +32,13 @@ const SHOWN_NOTES: readonly DoctorCheck['topic'][] = ['utility', 'route', 'state
 export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): Block[] {
   const failedChecks = checks.filter(({ code }) => code !== null)
   const passedChecks = checks.filter(({ code, checked }) => checked && code === null)
-  const notes = checks.filter(({ checked }) => !checked)
-  const shownNotes = notes.filter(({ topic }) => verbose || SHOWN_NOTES.includes(topic))
+  const notes = distinctBy(
+    checks.filter(({ checked }) => !checked),
+    ({ message }) => String(message),
+  )
+  const minorNotes = notes.filter(({ topic }) => !SHOWN_NOTES.includes(topic))
+  const showsAllNotes = verbose || minorNotes.length <= MAX_PRINTED_NOTES
+  const shownNotes = notes.filter(({ topic }) => showsAllNotes || SHOWN_NOTES.includes(topic))
   const rows = [...groupBy(checks, ({ region }) => region)].flatMap(([region, regionChecks]) =>
     region
       ? [

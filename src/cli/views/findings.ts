@@ -10,6 +10,9 @@ import { Marked, problem } from '../render/blocks.js'
 import type { Tone } from '../render/style.js'
 import { joinText, paint, sortByTone } from '../render/style.js'
 
+/** How many minor notes a screen prints. If there are more, it only counts them. */
+export const MAX_PRINTED_NOTES = 3
+
 const TONES: Record<Finding['severity'], Tone> = {
   error: 'failed',
   unknown: 'unknown',

@@ -64,7 +64,7 @@ export function renderPreparedSecrets(family: string, prepared: PreparedSecrets)
       error.code === 'INTERRUPTED' ? 'Canceled.' : renderSecretError(error),
     ),
   ]
-  if (lines.length === 0) lines.push(new Headline('ok', `No secret of ${family} is missing`))
+  if (lines.length === 0) lines.push(new Headline('ok', `All secrets of ${family} exist`))
   return paragraphs(lines, renderSteps(next))
 }
 

@@ -6,25 +6,25 @@ import { sanitizeUntrusted } from '../../core/text/printable.js'
 import type { KeySyncResult, SyncedKey } from '../../key-sync/sync-keys.js'
 import { isKeySynced } from '../../key-sync/sync-keys.js'
 import type { Block } from '../render/blocks.js'
-import { Facts, Headline, paragraphs, Table, warnings } from '../render/blocks.js'
+import { Headline, paragraphs, Table, warnings } from '../render/blocks.js'
 import type { Verdict } from '../render/style.js'
 import { cellOf } from '../render/style.js'
 import type { ResultView } from './command-result.js'
 import { verdictOnBatch, wentBeyondPlan } from './command-result.js'
 import { errorProblem } from './errors.js'
 import { problemsOf } from './findings.js'
-import { accountFact } from './plan.js'
+import { markSimulated } from './plan.js'
 
 const DUPLICATE_LABEL_WARNING =
   "These labels wouldn't be unique there, so applications may find the wrong key"
 const DELETED_KEY_WARNING =
-  'If a key was deleted on purpose, it comes back, unless --except names it'
+  'This also brings back keys that you deleted on purpose. To leave a key out, add --except with its label.'
 
 /** Renders the plans of all families, with every key. */
 export function renderKeyPlan(
   plans: readonly (Pick<KeySyncResult, 'family' | 'keys'> & { readonly simulated?: boolean })[],
 ): Block[] {
-  const lists = plans.flatMap(({ family, keys }) => {
+  const lists = plans.flatMap(({ family, keys, simulated = false }) => {
     const groups = groupBy(
       keys,
       (key) => `${describeDirection(key)} ${key.reason} ${key.repeatsLabel}`,
@@ -32,9 +32,10 @@ export function renderKeyPlan(
     return [...groups.values()].map((group) => {
       const [first] = group
       const action = first.shareWith === null ? 'Copy' : 'Share'
-      const title = first.reason === null ? action : 'Hold back'
+      const verb = first.reason === null ? action : "Won't copy"
+      const title = `${verb} ${pluralize(group.length, 'key')} of ${family}`
       return [
-        new Headline(null, `${title} ${pluralize(group.length, 'key')} of ${family}`),
+        new Headline(null, String(markSimulated(title, simulated))),
         describeDirection(first),
         ...warnings(first.reason ?? (first.repeatsLabel && DUPLICATE_LABEL_WARNING)),
         new Table(['Label', 'Class', 'Reference', 'Owner', 'Shared with'], group.map(cellsOfKey)),
@@ -42,10 +43,7 @@ export function renderKeyPlan(
     })
   })
   const hasCopies = plans.some(({ keys }) => keys.some(({ shareWith }) => shareWith === null))
-  return paragraphs(...lists, [
-    new Facts(plans.some(({ simulated }) => simulated) && accountFact(true, [])),
-    ...warnings(hasCopies && DELETED_KEY_WARNING),
-  ])
+  return paragraphs(...lists, warnings(hasCopies && DELETED_KEY_WARNING))
 }
 
 /** Says what the plans would do, such as `Copy 40 keys to us-east-1`. It's also their question. */
@@ -77,12 +75,23 @@ function verdictOnSync({ outcome, from, to, keys }: KeySyncResult): Verdict {
   if (from.length === 0)
     return {
       tone: 'warning',
-      text: 'Compared no keys, since these Regions have no two running clusters',
+      text: 'Compared no keys, since that needs two running clusters and CloudHSM CLI',
     }
   return {
     tone: 'ok',
-    text: arrived || `No key of ${formatList(from, 'or')} is missing in ${formatList(to, 'or')}`,
+    text: arrived || describeInSync(from, to),
   }
+}
+
+/** Says that there was nothing to copy. A Region that is in both lists is named only once. */
+function describeInSync(from: readonly string[], to: readonly string[]): string {
+  const onlyTo = to.filter((region) => !from.includes(region))
+  const holders = onlyTo.length > 0 ? onlyTo : to
+  const sources = from.filter((region) => !holders.includes(region))
+  if (sources.length > 0)
+    return `${formatList(holders)} ${holders.length > 1 ? 'have' : 'has'} every key of ${formatList(sources)}`
+  if (to.length > 1) return `${formatList(to)} have the same keys`
+  return `The keys within ${formatList(to)} are in sync. No other Region was compared.`
 }
 
 /** Counts keys by their destination, such as `40 keys to us-east-1, 1 key to eu-west-1`. */

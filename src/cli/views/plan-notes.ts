@@ -32,15 +32,15 @@ export function describePlannedWait({ durationMs, regions, canResumeAtOnce }: Pl
 function describeNote(note: PlanNote): string | string[] {
   switch (note.type) {
     case 'current-password-unknown':
-      return "You won't be able to roll back, unless you rotate this family by itself with --current-password"
+      return "lockstep doesn't know the current password, so you can't roll back. To allow that, rotate a single family with --current-password."
     case 'asks-for-current-password':
       return "lockstep will ask for the current password. Without it, you can't roll back."
     case 'already-rolled-back':
       return 'You have already rolled back. This sets the same password again, and goes no further back.'
     case 'nothing-to-resume':
-      return 'No change is unfinished, so this is only a repair'
+      return 'There is nothing to resume, so this is only a repair'
     case 'no-admin-rollback':
-      return 'There is no rollback. If it stops, run it again.'
+      return "You can't roll this back. If the command stops early, run it again."
     case 'finishes-admin-rotation':
       return 'This finishes an earlier run, with the passwords that it has generated.'
     case 'empty-admin-state':
@@ -60,18 +60,18 @@ function describeNote(note: PlanNote): string | string[] {
     case 'unlisted-clones':
       return note.clusters.map(
         (cluster) =>
-          `${cluster} is a running clone that this family doesn't list. It will refuse the new password, so list it first if your applications use it.`,
+          `${cluster} is a running clone that this family doesn't list. It will refuse the new password, so if your applications use it, add it to lockstep.yaml first.`,
       )
     case 'new-cluster':
-      return `${formatCluster(note)} is new to this family. Send it no traffic before it has its keys, which this command doesn't copy.`
+      return `${formatCluster(note)} is new to this family. This command doesn't copy keys, so copy them before you send traffic there.`
     case 'unchecked-region':
-      return `lockstep won't check the HSMs in ${note.region}, and keys made there stay behind`
+      return `lockstep won't check the HSMs in ${note.region}, or copy the keys that were made there`
     case 'missing-user':
       return describeMissingUser(note)
     case 'switches-user':
-      return `Applications switch to ${note.user}, and the other user shares its keys`
+      return `Applications switch to ${note.user}, which gets access to the other user's keys`
     case 'shares-keys':
-      return `The other user shares its keys with ${note.user}, if lockstep has its password`
+      return `If lockstep can log in as the other user, it shares that user's keys with ${note.user}`
     case 'needs-signatures':
       return describeRequiredSigners(note.signers, note.writesPerTarget)
   }

@@ -27,21 +27,26 @@ export function planHeadline(plan: PlanSummary): string {
   const { kind, blocker, family } = plan
   if (blocker) return `Can't ${verbOf(plan)} ${family} yet`
   const ofUsers = ` of ${summarizeUsers(plan.users)}`
-  const action = `${describePlanAction(plan, ofUsers)} (${family})`
-  return kind === 'failover' || kind === 'failback'
-    ? `${batchHeadline([plan])}: ${action}`
-    : capitalize(action)
+  const action = describePlanAction(plan, ofUsers)
+  if (kind === 'failover') return `Fail over: ${action} (${family})`
+  if (kind !== 'failback') return `${capitalize(action)} (${family})`
+  const failback = failbackHeadline([plan], family)
+  return plan.stages.length > 0 ? `${failback}: ${action}` : failback
 }
 
-/**
- * Returns the title above several plans of one command. Without any plan, the command is a failover
- * that only starts cold clusters.
- */
+/** Returns the title above several plans of one command. */
 export function batchHeadline(plans: readonly PlanSummary[]): string {
-  const [first] = plans
-  if (first === undefined || first.kind === 'failover') return 'Fail over'
-  if (first.kind === 'failback') return failbackHeadline(plans)
-  return `${first.kind === 'rotate' ? 'Rotate' : 'Resume'} ${plans.length} families`
+  const kind = plans[0]?.kind
+  const families = `${plans.length} families`
+  if (kind === 'failover') return 'Fail over'
+  if (kind === 'failback') return failbackHeadline(plans, families)
+  return `${kind === 'rotate' ? 'Rotate' : 'Resume'} ${families}`
+}
+
+/** Returns the title of a failover that only starts cold clusters. */
+export function startHeadline(starts: readonly StartPlan[]): string {
+  const regions = [...new Set(starts.map(({ cluster }) => cluster.region))]
+  return `Fail over to the cold ${regions.length > 1 ? 'Regions' : 'Region'} ${formatList(regions)}`
 }
 
 /**
@@ -54,8 +59,8 @@ export function describePlanAction(
 ): string {
   if (kind === 'rotate' || kind === 'admins') return `rotate the password${ofUsers}`
   if (kind === 'rollback') return `go back to the previous password${ofUsers}`
-  if (kind === 'failover' && stages.length === 0) return 'take over, and change no password'
-  if (stages.length === 0) return 'check the password'
+  if (kind === 'failover' && stages.length === 0) return 'only take over from the other run'
+  if (stages.length === 0) return 'test the password with a login'
   if (finishes && kind !== 'failback') return `finish the ${CHANGE_NAMES[finishes]}${ofUsers}`
   if (restartsAll) return `rehearse the hooks${ofUsers}`
   return `set the ${typeof password === 'object' ? password.name : 'current'} password${ofUsers}`
@@ -80,11 +85,13 @@ export function planQuestion(
   return takesOver ? `Take over from the other run, and ${verb}?` : `${capitalize(verb)}?`
 }
 
-function failbackHeadline(plans: readonly PlanSummary[]): string {
+function failbackHeadline(plans: readonly PlanSummary[], families: string): string {
   const returning = formatList([...new Set(plans.flatMap((plan) => plan.returning))])
   const givenUp = formatList([...new Set(plans.flatMap((plan) => plan.givenUp))])
-  if (givenUp === '') return `Fail back to ${returning}`
-  return returning ? `Fail back to ${returning}, and give up ${givenUp}` : `Give up ${givenUp}`
+  if (givenUp === '') return `Fail ${families} back to ${returning}`
+  return returning
+    ? `Fail ${families} back to ${returning}, and give up ${givenUp}`
+    : `Give up ${givenUp} as a Region of ${families}`
 }
 
 function verbOf({ kind, finishes, restartsAll }: PlanSummary): string {

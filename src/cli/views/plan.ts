@@ -18,7 +18,7 @@ import {
   Table,
   warnings,
 } from '../render/blocks.js'
-import { joinText, paint, timeText } from '../render/style.js'
+import { joinText, paint, type Text, timeText } from '../render/style.js'
 import { listProblems } from './findings.js'
 import { shortCallerName } from './history.js'
 import { describeNotes, describePlannedWait } from './plan-notes.js'
@@ -28,18 +28,13 @@ import {
   describeStartAction,
   planHeadline,
   planQuestion,
+  startHeadline,
 } from './plan-wording.js'
-
-/**
- * The caveat of a plan that sets a known password. A plan makes no login, so it can't know whether
- * a person has changed the password.
- */
-const REPLACES_BY_HAND = 'any password set by hand, with downtime where a login fails'
 
 /** What a plan says about a Region's applications. */
 const DOWNTIMES = {
   none: 'none',
-  restart: 'restart only',
+  restart: 'restart afterward',
   'by-hook': 'stop, then restart',
   'maybe-by-hook': 'stop if needed',
   'by-hand': paint('warning', 'you must stop applications'),
@@ -97,10 +92,13 @@ function renderBatchPlan(plans: readonly PlanSummary[], starts: readonly StartPl
     ...plans.flatMap(batchRows),
     ...starts.map((start) => [start.family, start.cluster.region, describeStartAction(start)]),
   ]
+  const isSimulated = starts.some(({ simulated }) => simulated)
+  const title =
+    plans.length > 0 ? batchHeadline(plans) : markSimulated(startHeadline(starts), isSimulated)
   return paragraphs(
-    [new Headline(null, batchHeadline(plans)), ...listProblems(plans, describeRisk)],
+    [new Headline(null, String(title)), ...listProblems(plans, describeRisk)],
     new Table(['Family', 'Region', 'What', 'Downtime'], rows),
-    new Facts(...sharedFacts(plans, starts)),
+    new Facts(...sharedFacts(plans)),
     listProblems([...plans, ...starts], (plan) =>
       'cluster' in plan ? warningsOnStart(plan) : warningsOn(plan),
     ),
@@ -133,7 +131,7 @@ function batchRows(plan: PlanSummary): Row[] {
 function describeRisk({ risk }: PlanSummary): Marked[] {
   if (risk === null) return []
   const text = risk.hasTraffic
-    ? `This stops ${formatList(risk.stops)}, where your traffic has failed over to.`
+    ? `This stops ${formatList(risk.stops)}, where your traffic has gone since the failover.`
     : `This stops ${formatList(risk.stops)} while ${formatList(risk.down)} may be down.`
   return [problem('warning', `${text} For a while, you may have no Region that works.`)]
 }
@@ -164,7 +162,9 @@ function passwordFacts(plan: PlanSummary): (Fact | false)[] {
     users.length > 2 && ['Users', users.map(userName).join(', ')],
     typeof password === 'object' && [
       'Password',
-      joinText([`the ${password.name} one, from`, timeText(password.createdAt)]),
+      plan.kind === 'failback' && stages.length === 0
+        ? `lockstep tests the ${password.name} password with a login`
+        : joinText([`the ${password.name} one, from`, timeText(password.createdAt)]),
     ],
     password === 'generated' ? ['New password', `generated, and ${place}`] : ['Secret', secrets],
     bakeTimeMs > 0 &&
@@ -174,10 +174,7 @@ function passwordFacts(plan: PlanSummary): (Fact | false)[] {
 }
 
 /** Returns the facts that are shown once, however many plans there are. */
-function sharedFacts(
-  plans: readonly PlanSummary[],
-  starts: readonly StartPlan[] = [],
-): (Fact | false)[] {
+function sharedFacts(plans: readonly PlanSummary[]): (Fact | false)[] {
   // A failover skips even the Regions that work.
   const leftOut = plans
     .flatMap(({ kind, regions }) => (kind === 'failover' ? [] : regions))
@@ -186,17 +183,14 @@ function sharedFacts(
     )
   const accounts = plans.flatMap(({ regions }) => regions.flatMap(({ account }) => account ?? []))
   const callers = plans.flatMap(({ by }) => (parseArn(by) ? `as ${shortCallerName(by)}` : []))
+  const isSimulated = plans.some(({ simulated }) => simulated)
   return [
-    plans.some((plan) => plan.setsKnownPassword) && ['Replaces', REPLACES_BY_HAND],
     ['Left out', [...new Set(leftOut)].join(', ')],
     plans.some(({ copiesKeys }) => copiesKeys) && [
       'Keys',
-      'lockstep lists any that are missing, and asks before it copies them',
+      'lockstep looks for missing keys, and asks before it copies them',
     ],
-    accountFact(
-      [...plans, ...starts].some(({ simulated }) => simulated),
-      [...accounts, ...callers],
-    ),
+    accountFact(isSimulated, isSimulated ? accounts : [...accounts, ...callers]),
   ]
 }
 
@@ -205,13 +199,12 @@ function sharedFacts(
  * that it's only the simulator.
  */
 export function accountFact(simulated: boolean, names: readonly string[]): Fact {
-  return [
-    'Account',
-    joinText([
-      ...(simulated ? [paint('warning', 'SIMULATOR')] : []),
-      [...new Set(names)].join(', '),
-    ]),
-  ]
+  return ['Account', markSimulated([...new Set(names)].join(', '), simulated)]
+}
+
+/** Appends "(simulator)" to a plan's account if it's simulated, or to its title if it shows none. */
+export function markSimulated(text: string, simulated: boolean): Text {
+  return simulated ? joinText([text, paint('warning', '(simulator)')].filter(Boolean)) : text
 }
 
 function warningsOn(plan: PlanSummary): Marked[] {
@@ -224,9 +217,10 @@ function warningsOn(plan: PlanSummary): Marked[] {
   return warnings(
     ...plan.givenUp.map(
       (region) =>
-        `This gives up ${region}, which lockstep.yaml no longer names, and any key that is only there`,
+        `lockstep.yaml no longer names ${region}, so this gives that Region up. Keys that exist only there won't be copied.`,
     ),
     ...describeNotes(notes),
+    plan.setsKnownPassword && describeOverwrite(plan),
     wait && describePlannedWait(wait),
     ...takesOver.map((holder) => `This takes over from ${holder}, which may still be running`),
     (takesOver.length > 0 || (killedRuns.length > 0 && plan.stages.length > 0)) &&
@@ -235,6 +229,21 @@ function warningsOn(plan: PlanSummary): Marked[] {
     describeManualStop(plan),
     !plan.hasApplications && "Don't log in as either admin until this has ended",
   )
+}
+
+/**
+ * Returns the caveat of a plan that sets a known password. A plan makes no login, so it can't know
+ * whether a person has changed the password, or which Regions will refuse it.
+ */
+function describeOverwrite({ password, hooks }: PlanSummary): string {
+  const overwrite =
+    password === 'current'
+      ? 'If a Region has any password other than the current one, this overwrites it.'
+      : 'If someone has changed the password by hand, this overwrites it.'
+  const downtime = hooks.includes('after-change')
+    ? "If a login fails, this restarts that Region's applications."
+    : 'If a login fails, expect downtime in that Region.'
+  return `${overwrite} ${downtime}`
 }
 
 /**
@@ -253,11 +262,11 @@ function describeManualStop(plan: PlanSummary): Message | null {
   if (toStop.length === 0) return null
   const [, second] = toStop
   return new Message(
-    `Stop the applications in ${formatList(toStop.flat())} first, since no hook does`,
+    `Stop the applications in ${formatList(toStop.flat())} first, since you have no before-change hook`,
     kind === 'rotate' &&
       pause < 0 &&
       second !== undefined &&
-      `For one Region at a time, rotate one family with --pause-before ${second[0]}.`,
+      `To stop one Region at a time, rotate a single family with --pause-before ${second[0]}.`,
   )
 }
 
@@ -265,7 +274,7 @@ function warningsOnStart({ cluster, creates, restores, backupAt }: StartPlan): M
   return warnings(
     restores && backupAt === null && 'lockstep found no backup, so AWS will probably refuse',
     creates > 0 && 'AWS charges for new HSMs by the hour, until you delete them',
-    restores && "Newer keys will be missing, and the admin has the backup's password",
-    `Keep applications in ${cluster.region} stopped until it works`,
+    restores && "The keys and the admin's password will be as old as the backup",
+    `Keep applications in ${cluster.region} stopped until that Region works`,
   )
 }

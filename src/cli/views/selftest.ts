@@ -30,6 +30,7 @@ import {
   warnings,
 } from '../render/blocks.js'
 import { paint } from '../render/style.js'
+import { markSimulated } from './plan.js'
 import { renderSteps } from './step.js'
 
 const OUTCOME_TONES = { passed: 'ok', failed: 'failed', inconclusive: 'unknown' } as const
@@ -58,7 +59,7 @@ export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): B
   return paragraphs(
     new Headline(null, `Run ${pluralize(tests.length, 'test')} of lockstep`),
     new Facts(
-      ['Identity', (plan.simulated ? 'SIMULATOR, ' : '') + plan.caller],
+      ['Identity', markSimulated(plan.caller, plan.simulated)],
       usesHsms && ['Utility', programPath(installation.utility, installation.utilityPath)],
       usesHsms && [
         'HSMs',
@@ -78,7 +79,7 @@ export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): B
     ),
     usesHsms &&
       warnings(
-        'Use only clusters that you can throw away, and no clone of production',
+        'Use only clusters that you can throw away, and never a clone of production',
         ...plan.familiesWithClusters.map(
           (name) => `lockstep.yaml has these clusters in the family ${name}`,
         ),

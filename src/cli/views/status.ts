@@ -2,7 +2,8 @@
 
 import type { FamilyCheck } from '../../check/check-family.js'
 import { distinctBy } from '../../core/collections.js'
-import { type ErrorCode, Message, Quotation } from '../../core/errors/errors.js'
+import { ERROR_CODES, type ErrorCode, Message, Quotation } from '../../core/errors/errors.js'
+import { userName } from '../../core/model/hsm-user.js'
 import { formatList } from '../../core/text/format.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
 import { mostUrgentStep } from '../../family/next-step/several-families.js'
@@ -40,8 +41,13 @@ export const DELIBERATE_PAUSES: readonly string[] = [
 /**
  * Renders the Regions of all families in one table. `verbose` adds their clusters, and names a
  * killed run.
+ * @param alternating the names of the families with `alternate`, whose rows name the active user
  */
-export function renderStatus(families: readonly StatusWithStep[], verbose = false): Block[] {
+export function renderStatus(
+  families: readonly StatusWithStep[],
+  verbose = false,
+  alternating: readonly string[] = [],
+): Block[] {
   const onlyFamily = families.length === 1 ? families[0] : undefined
   const isAnyStopped = families.some(({ regions }) => regions.some(({ stopped }) => stopped))
   const rows = families.flatMap((status) =>
@@ -50,13 +56,23 @@ export function renderStatus(families: readonly StatusWithStep[], verbose = fals
       region.region,
       verbose ? region.clusters.map(({ clusterId }) => clusterId).join(' ') : '',
       ...cellsOfRegion(region, status, isAnyStopped),
+      alternating.includes(status.family) ? activeUserCell(region) : '',
     ]),
   )
   const [verdict, ...otherVerdicts] = verdictsOn(byUrgency(families).reverse())
   return paragraphs(
     new Headline(verdict.tone, verdict.text),
     new Table(
-      ['Family', 'Region', 'Cluster', 'HSMs', 'Password', 'Verified', 'Applications'],
+      [
+        'Family',
+        'Region',
+        'Cluster',
+        'HSMs',
+        'Password',
+        'Verified',
+        'Applications',
+        'Active user',
+      ],
       rows,
     ),
     onlyFamily?.passwordSince && onlyFamily.state === 'current' && !onlyFamily.outage
@@ -132,7 +148,9 @@ export function findWorstProblem(status: Status): Verdict | null {
     return warning(`${family} has new HSMs that lockstep hasn't verified`)
   if (clusters.every(({ hsms }) => hsms.length === 0)) return warning(`${family} has no HSMs`)
   if (wasRolledBack(status))
-    return warning(`${family} was rolled back. Scheduled rotations wait until you rotate by hand.`)
+    return warning(
+      `${family} was rolled back. Scheduled rotations wait until you start one yourself.`,
+    )
   return status.isOverdue ? warning(`The rotation of ${family} is overdue`) : null
 }
 
@@ -152,7 +170,7 @@ export function renderOutage(outage: OutageStatus | null): Marked[] {
   // Cut to the minute, so that the families of one failover share this line.
   const when = timeText(`${at.slice(0, 16)}Z`)
   const text = joinText(
-    [`${formatList(lost)}: declared lost `, when, ` by ${shortCallerName(by)}`],
+    [`Failed over from ${formatList(lost)} (`, when, `, by ${shortCallerName(by)})`],
     '',
   )
   const details = answering.length > 0 ? [`AWS answers again in ${formatList(answering)}.`] : []
@@ -189,6 +207,13 @@ function cellsOfRegion(region: RegionStatus, status: Status, isAnyStopped: boole
     verifiedAt && !isAnyStopped ? timeText(verifiedAt) : '-',
     stopped ? paint('failed', 'may be stopped') : unstopped,
   ]
+}
+
+/** Names the user that a Region's applications get, if lockstep knows its password. */
+function activeUserCell({ published }: RegionStatus): string {
+  return published === null || published === 'other'
+    ? '-'
+    : published.users.map(userName).join(', ')
 }
 
 /** Says which password a Region's clusters last accepted, or why that isn't known. */
@@ -232,15 +257,24 @@ function warningsOn(
   const hasFailed = pausedBy !== null && !DELIBERATE_PAUSES.includes(pausedBy)
   const addedHsms = clusters.flatMap((cluster) => cluster.joined)
   return warnings(
-    inUse && new Message('In use by this run:', new Quotation(inUse.holder)),
+    inUse && new Message('In use by another run:', new Quotation(inUse.holder)),
     killed &&
       (verbose || !unfinished) &&
-      new Message('This run was killed:', new Quotation(killed.holder)),
-    hasFailed && !inUse && `The change paused in ${region} with the error ${pausedBy}`,
+      new Message('An earlier run was killed:', new Quotation(killed.holder)),
+    hasFailed && !inUse && describePause(region, pausedBy),
     published === 'other' &&
       desired &&
       `The secret in ${region} has a password that lockstep didn't set`,
     addedHsms.length > 0 && `AWS added ${formatList(addedHsms)} in ${region}`,
+  )
+}
+
+/** Says why a change has paused. The state keeps only the error's code, which may be any text. */
+function describePause(region: string, code: string): Message {
+  const meaning = Object.entries(ERROR_CODES).find(([known]) => known === code)?.[1]
+  return new Message(
+    `The change paused in ${region} with this error:`,
+    meaning ? `${meaning} (${code})` : new Quotation(code),
   )
 }
 

@@ -47,7 +47,7 @@ export async function previewKeys(
     )
   }
   if (plan.from.length === 0)
-    return withoutList('There are no two running clusters whose keys could be compared')
+    return withoutList('Comparing keys needs two running clusters, so none were compared')
   if (!all && plan.missing.length > 0) requireExceptedExist([plan], except)
   const { keys, findings } = summarizeKeySync(plan, 'planned')
   return { keys, findings: findings.map(({ message }) => notChecked(message)) }

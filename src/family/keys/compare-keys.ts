@@ -316,14 +316,15 @@ function conflictFinder(destinationKeys: readonly TokenKey[], source: ClusterKey
   )
   const partialKeys = destinationKeys.filter(({ isOnEveryHsm }) => !isOnEveryHsm)
   return (key: TokenKey): string | null => {
-    if (references.has(key.reference)) return 'another key there has the same reference'
+    if (references.has(key.reference))
+      return 'the destination has a different key with the same reference'
     // Copying a key again completes a partial copy only if that has kept the reference.
     if (
       partialKeys.some((copy) => copy.identity === key.identity && copy.reference !== key.reference)
     )
       return 'some HSMs there have the key already, under another reference'
     if (!names.has(classAndLabelOf(key))) return null
-    return `another key there, which ${source.cluster.region} lacks or has renamed, has the same class and label`
+    return `the destination has a different key with the same class and label, which ${source.cluster.region} lacks or has renamed`
   }
 }
 

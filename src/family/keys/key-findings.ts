@@ -68,7 +68,7 @@ function reportUnshared(findings: Findings, gap: UnsharedKey, keys: readonly Tok
   if (sharedBy === 'rotation')
     findings.note(
       'KEYS_MISSING',
-      message.withDetails('The next switch of users shares those that the other user owns.'),
+      message.withDetails('The next rotation shares those that the other user owns.'),
     )
   else if (sharedBy === 'sync')
     findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: to.region })
@@ -84,7 +84,7 @@ function reportDifferent(findings: Findings, gap: DifferentKey, keys: readonly T
 }
 
 function reportPartial(findings: Findings, { to }: KeyGap, keys: readonly TokenKey[]): void {
-  const headline = `only some HSMs of ${formatCluster(to)} have ${pluralize(keys.length, 'key')}`
+  const headline = `some HSMs of ${formatCluster(to)} lack ${pluralize(keys.length, 'key')} that its other HSMs have`
   findings.add(
     'error',
     'KEYS_MISSING',

@@ -29,11 +29,11 @@ const SENTENCES = {
 
   // Rotations
   'never-rotated': 'Rotate for the first time:',
-  'needs-rotation': 'Rotate by hand:',
+  'needs-rotation': 'Start a rotation yourself:',
   'inactive-user-needs-password': 'Rotate, which gives the inactive user a new password:',
   'if-secret-overwritten': 'If a tool has overwritten the secret, rotate:',
   'if-password-unknown': "If you don't know the password, rotate:",
-  'if-clone-unused': "If they won't, rotate once by hand:",
+  'if-clone-unused': "If they won't, start this rotation yourself:",
   'if-no-password-works': 'If no password works, rotate:',
 
   // The admins
@@ -60,7 +60,7 @@ const SENTENCES = {
   'keys-made-meanwhile': 'Copy the keys made meanwhile:',
   'keys-unshared': "Share the other user's keys, and then fail over again:",
   'other-user-owns-keys':
-    'The other user probably owns the keys. To give it to the applications, rotate:',
+    'The other user probably owns the keys. To switch the applications to that user, rotate:',
   'key-owner-refused': "Rotate, which gives the keys' owner a new password. Then fail back again:",
   'excepted-key-unknown': 'To see the missing keys, fail back again, and decline to copy them:',
   'if-keys-unneeded': 'If no application needs those keys, go on without them:',
@@ -129,9 +129,9 @@ function formatReason(reason: Reason): string {
   switch (reason.type) {
     case 'if-lost':
       // A failover asks nothing unless it must change an HSM, so its step says what it does.
-      return `If you have lost ${names}, fail over, which holds scheduled rotations:`
+      return `If you have lost ${names}, fail over. That puts scheduled rotations on hold:`
     case 'if-also-lost':
-      return `If you have lost ${names} too, say so:`
+      return `If you have lost ${names} too, fail over from there as well:`
     case 'if-no-route':
       return `If you have no route to ${names}, add --no-keys. Keys made in the outage then stay behind:`
     case 'lost':

@@ -359,6 +359,6 @@ function noCredentialError(
   return new OtherUserError(
     'SECRET_UNUSABLE',
     `${label} names another user`,
-    `If ${name} is a typo, or you have removed the user that your applications get, correct "users" in lockstep.yaml. Otherwise "secret" may name another family's secret, so give this family one of its own.`,
+    `If you have just removed "alternate" from lockstep.yaml, undo that edit, and rotate once more first, so that applications switch to ${name}. Otherwise, check that "users" has the user of your applications, and that "secret" doesn't name another family's secret.`,
   )
 }

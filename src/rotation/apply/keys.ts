@@ -62,7 +62,9 @@ async function setInactiveUser(
   }
 
   if (isSuspect)
-    return noteNotSet("Another cluster refuses its newest one, so lockstep didn't set that.")
+    return noteNotSet(
+      "Another cluster refuses the password that lockstep has for this user, so lockstep didn't set it.",
+    )
   const set = () => stage.writer.setInactiveUser(cluster, credential)
   const error = await catchExpected(inPhase(stage, { phase: 'set' }, set))
   if (error === undefined) return recordInactive(stage, goal, inactiveUser)

@@ -9,6 +9,7 @@ import { canRedraw, joinText, paint, timeText } from '../../../src/cli/render/st
 import { permanentLines } from '../../../src/cli/terminal/permanent-lines.js'
 import { Progress } from '../../../src/cli/terminal/progress.js'
 import { changeView, stepsToStart } from '../../../src/cli/views/change-result.js'
+import { renderProblems } from '../../../src/cli/views/check.js'
 import { renderCheckPage } from '../../../src/cli/views/check-page.js'
 import { renderResults } from '../../../src/cli/views/command-result.js'
 import { renderError } from '../../../src/cli/views/errors.js'
@@ -17,7 +18,7 @@ import { renderPlan } from '../../../src/cli/views/plan.js'
 import { describeNotes } from '../../../src/cli/views/plan-notes.js'
 import { planHeadline, planQuestion } from '../../../src/cli/views/plan-wording.js'
 import { renderStatus } from '../../../src/cli/views/status.js'
-import { ERROR_CODES, exitCodeOf, LockstepError } from '../../../src/core/errors/errors.js'
+import { ERROR_CODES, exitCodeOf, LockstepError, Message } from '../../../src/core/errors/errors.js'
 import { ExternalCommand, LockstepCommand } from '../../../src/core/steps/command.js'
 import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
 import type { ChangeResult, PlanSummary } from '../../../src/rotation/model/change.js'
@@ -119,6 +120,34 @@ describe('screens', () => {
     const world = await rotatedWorld()
     world.hsms.add(B)
     expectScreen('status-joined.txt', screenOfStatus(await world.run(readStatus)))
+  })
+
+  test("the status names each Region's active user, and explains the error of a pause", async () => {
+    const world = await rotatedWorld({ alternate: true, hooks: true })
+    world.calls.at({ name: 'after-change', region: US }, 'deny', 'always')
+    await world.change('rotate')
+    const status = await world.run(readStatus)
+    expectScreen('status-alternate.txt', renderStatus([status], false, [status.family]))
+  })
+
+  test('a plan on AWS names the account and the caller', async () => {
+    const world = new World()
+    await world.change('rotate')
+    const plan = { ...lastPlan(world), simulated: false }
+    expect(textOf(renderPlan(plan))).toMatch(/^Account +111122223333, as alice$/m)
+  })
+
+  test.each([
+    [3, '! note 0\n! note 1\n! note 2'],
+    [4, 'Add --verbose to see 4 notes.'],
+  ])('a check with %d notes prints %j', async (length, expected) => {
+    const check = await (await rotatedWorld()).run(checkFamily)
+    const note = { code: 'ONE_HSM', severity: 'note', region: null, remedy: null } as const
+    const findings = Array.from({ length }, (_, at) => ({
+      ...note,
+      message: new Message(`note ${at}`),
+    }))
+    expect(textOf(renderProblems([{ ...check, findings }], false))).toBe(expected)
   })
 
   test('the status shows a Region that is behind, and the history', async () => {

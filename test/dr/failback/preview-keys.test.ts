@@ -34,7 +34,7 @@ describe("a failback's dry run", () => {
 
   test('holds back the key of --except, and refuses a typo there', async () => {
     const world = await failedOverWorld()
-    expect(await screenOfDryRun(world, { except: ['newer'] })).toContain('Hold back 1 key')
+    expect(await screenOfDryRun(world, { except: ['newer'] })).toContain("Won't copy 1 key")
     expect((await errorOf(screenOfDryRun(world, { except: ['never'] }))).code).toBe('USAGE')
   })
 

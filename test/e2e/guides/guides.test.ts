@@ -220,7 +220,9 @@ async function alternateAndReplaceLeakedPasswords(team: Team): Promise<void> {
 async function endAlternating(team: Team): Promise<void> {
   // This key belongs to the user that is about to leave the family.
   await createKeyEverywhere(team)
-  expect(await team.follow('End alternating', { blocks: [0] })).toMatch(/switch to app_crypto\b/)
+  expect(await team.follow('End alternating', { blocks: [0] })).toMatch(
+    /ACTIVE USER\n.* app_crypto_b/,
+  )
   await team.follow('End alternating', { blocks: [1, 2] })
   await expectReady(team)
   await team.run('rotate:start --yes')

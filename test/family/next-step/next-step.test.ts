@@ -75,8 +75,25 @@ test("a mistyped user gets no command that would empty the applications' secret"
   const world = new World({ settings: { secret: `hsm/payments/${USER}` } })
   world.settings = { ...world.settings, users: [{ type: 'CU', name: 'app_crytpo' }] }
   const { remedy } = await errorOf(world.change('rotate'))
-  expect(stepText(remedy)).toContain('typo')
+  expect(stepText(remedy)).toContain('"users"')
   expect(commandsIn(remedy)).toEqual([])
+})
+
+test('ending alternate while the second user is active says to rotate once more, which works', async () => {
+  const world = await rotatedWorld({ alternate: true })
+  const alternating = world.settings
+  const single: typeof alternating = {
+    ...alternating,
+    alternate: false,
+    users: [alternating.users[0]],
+  }
+  world.settings = single
+  const { remedy } = await errorOf(world.change('rotate'))
+  expect(stepText(remedy)).toContain('rotate once more first')
+  world.settings = alternating
+  await world.change('rotate')
+  world.settings = single
+  expect((await world.change('rotate')).outcome).toBe('done')
 })
 
 test('if one user is locked and another was changed by hand, the step asks for the second', async () => {
