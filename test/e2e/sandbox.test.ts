@@ -5,7 +5,7 @@ import { controlPath } from '../../src/simulator/control/client.js'
 import { spawnProgram } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
 import { tempFolders } from '../harness/temp-folder.js'
-import { startInTerminal } from './terminal.js'
+import { startProgramInTerminal } from './terminal.js'
 
 const SANDBOX = projectPath('scripts/sandbox.sh')
 const newFolder = tempFolders()
@@ -83,7 +83,7 @@ test.each([
 
 /** Opens the sandbox on a terminal, and waits for its prompt. */
 async function openSandbox(env: Record<string, string> = {}) {
-  const screen = startInTerminal(SANDBOX, [], { env })
+  const screen = startProgramInTerminal(SANDBOX, [], { env })
   await screen.until(/^\(sandbox\) \$$/m)
   return screen
 }

@@ -29,11 +29,11 @@ export function startLockstepInTerminal(
   size = USUAL_SIZE,
 ): Screen {
   const shellArgs = ['-c', line, 'sh', process.execPath, ...LOCKSTEP_ARGS, ...args]
-  return startInTerminal('/bin/sh', shellArgs, options, size)
+  return startProgramInTerminal('/bin/sh', shellArgs, options, size)
 }
 
 /** Starts any program on a pseudo-terminal. */
-export function startInTerminal(
+export function startProgramInTerminal(
   program: string,
   args: string[],
   { env, cwd = tmpdir() }: Omit<ProgramOptions, 'stdin'>,
