@@ -61,6 +61,7 @@ export async function buildRunbook(
     names: options.isAll ? '' : ` ${names.join(' ')}`,
     flags,
     record: `--reason outage --out outage.html${flags}`,
+    drillRecord: `--reason drill --out drill.html${flags}`,
     day: formatDay(isoTime(first.clock.now())),
     simulated: families.some(({ simulated }) => simulated),
     families,

@@ -19,7 +19,7 @@ import type { ClusterSettings } from '../../family/settings/settings.js'
 const MINUTE_MS = 60_000
 /**
  * How long AWS usually takes to create an HSM. In two public measurements, an HSM took 313 and 342
- * seconds.
+ * seconds. The runbook and docs/disaster-recovery.md name the time for two.
  */
 export const USUAL_HSM_CREATION_MS = 6 * MINUTE_MS
 const HSM_CREATION_TIMEOUT_MS = 30 * MINUTE_MS

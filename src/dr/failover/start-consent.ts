@@ -8,7 +8,7 @@ type PlanEffects = Pick<PlanSummary, 'notes' | 'takesOver' | 'stages'>
 /**
  * Tells whether the plan that follows a cold start has a cost or risk beyond setting the password,
  * which is all that the person has agreed to. A note that only informs doesn't count: the question
- * would come about 15 minutes into the start, and keep the Region down until somebody sees it.
+ * would come about 12 minutes into the start, and keep the Region down until somebody sees it.
  * @param working the Regions that worked before the start, whose applications may be running
  */
 export function exceedsStartConsent(plan: PlanEffects, working: readonly RegionName[]): boolean {

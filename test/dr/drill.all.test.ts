@@ -1,0 +1,80 @@
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, expect, test } from '@jest/globals'
+import { parse } from 'yaml'
+import { blocksIn, sectionOf } from '../docs/code-blocks.js'
+import { runOnFleet } from '../harness/in-process-command.js'
+import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { readSecretValue } from '../harness/read-secret.js'
+import { fleetFixture, simulate } from '../harness/simulator.js'
+import { A, AP, B, C, EU, US } from '../world/layout.js'
+
+const STANDBYS = {
+  running: { cluster: B, settings: { destinations: [`${EU}/${B}`] }, guideBlock: 0, hooks: '' },
+  cold: {
+    cluster: C,
+    settings: { cold: [`${AP}/${C}`] },
+    guideBlock: 1,
+    hooks: `stop ${AP}\nstart ${AP}\n`,
+  },
+}
+
+const FAMILY = {
+  source: `${US}/${A}`,
+  users: ['app_crypto'],
+  'admin-password': 'secretsmanager:hsm-admin/payments',
+  state: 'secretsmanager:lockstep/payments',
+  secret: 'hsm/payments/{user}',
+  'before-change': 'echo "stop $LOCKSTEP_REGION" >> hooks.log',
+  'after-change': 'echo "start $LOCKSTEP_REGION" >> hooks.log',
+}
+
+afterAll(runUtilitiesInProcess())
+
+test.each([
+  ['guide', 'running'],
+  ['guide', 'cold'],
+  ['runbook', 'running'],
+  ['runbook', 'cold'],
+] as const)("the %s's drill works with only a %s standby, and leaves production running", async (page, kind) => {
+  const standby = STANDBYS[kind]
+  await using fleet = await simulate(await fleetWithOnly(standby.cluster))
+  const run = (line: string) => runOnFleet({ env: fleet.env, cwd: fleet.dir }, line)
+  const payments = { ...FAMILY, ...standby.settings }
+  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify({ families: { payments } }))
+  expect(await run('rotate:start --yes')).toMatchObject({ exitCode: 0 })
+  await writeFile(join(fleet.dir, 'hooks.log'), '')
+  const { password } = await readSecretValue(fleet, US, 'hsm/payments/app_crypto')
+
+  const script =
+    page === 'guide'
+      ? drillBlocks(sectionOf('Prepare', 'docs/disaster-recovery.md'))[standby.guideBlock]
+      : drillBlocks((await run('dr:runbook')).stdout).join('')
+  for (const line of script?.trim().split('\n') ?? []) {
+    const command = line.replace('lockstep ', '').replace(/^dr (.*)/, 'dr:$1 --yes')
+    expect({ line, ...(await run(command)) }).toMatchObject({ line, exitCode: 0 })
+  }
+
+  expect(await readFile(join(fleet.dir, 'hooks.log'), 'utf8')).toBe(standby.hooks)
+  const { hsms } = await fleet.check('CU:app_crypto', String(password))
+  const accepting = hsms.filter(({ match }) => match).map(({ clusterId }) => clusterId)
+  expect(accepting).toEqual([A, A, standby.cluster, standby.cluster])
+  expect(await readFile(join(fleet.dir, 'drill.html'), 'utf8')).toContain(
+    `payments recovered from the loss of ${US}`,
+  )
+})
+
+/** Returns the fleet `drill` without its other standby, which a check would report as unlisted. */
+async function fleetWithOnly(standby: string): Promise<object> {
+  const fleet = parse(await readFile(fleetFixture('drill.yaml'), 'utf8'))
+  const [family] = fleet.families
+  family.clusters = family.clusters.filter(({ clusterId }: { clusterId: string }) =>
+    [A, standby].includes(clusterId),
+  )
+  return { ...fleet, behaviour: { provisionMs: 0 } }
+}
+
+/** Returns the blocks of commands that follow the heading "Run a drill". */
+function drillBlocks(markdown: string): string[] {
+  return blocksIn(markdown.split(/^#.* Run a drill$/m)[1] ?? '', 'sh')
+}
