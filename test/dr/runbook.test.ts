@@ -20,7 +20,9 @@ describe('dr runbook', () => {
     expectScreen('runbook.md', markdown)
     expectScreen(
       'runbook.html',
-      /<main>.*?<hr>/s.exec(renderRunbookPage(['payments'], markdown))?.[0] ?? '',
+      /<main>.*?<hr>/s.exec(
+        renderRunbookPage(['payments'], markdown, '2026-12-02T03:15:00Z'),
+      )?.[0] ?? '',
     )
   })
 

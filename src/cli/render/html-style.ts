@@ -1,8 +1,26 @@
+/** How many characters fit the foot of a printed page, in two lines. */
+const MAX_FOOTER_LENGTH = 160
+
 /**
- * The style sheet of all pages. Their Content Security Policy allows only this style sheet, by its
+ * Returns a page's style sheet. The Content Security Policy allows only this style sheet, by its
  * hash, so `style` attributes have no effect.
+ * @param footer any text, for the foot of each printed page
  */
-export const STYLE = `
+export function styleSheet(footer: string): string {
+  const text =
+    footer.length > MAX_FOOTER_LENGTH ? `${footer.slice(0, MAX_FOOTER_LENGTH)}...` : footer
+  return `${STYLE}@page { @bottom-left { content: "${escapeCss(text)}"; } }\n`
+}
+
+/** Escapes text, so that it can end neither a CSS string nor the `style` element. */
+function escapeCss(text: string): string {
+  return text.replace(
+    /[^\w ,.:()-]/gu,
+    (character) => `\\${character.codePointAt(0)?.toString(16)} `,
+  )
+}
+
+const STYLE = `
 :root {
   --paper: #fff; --ink: #1a1f25; --soft: #586271; --line: #d9dee4; --faint: #f4f6f8;
   --ok: #0b6b4e; --warning: #8f5400; --failed: #b3261e; --unknown: #9a2b9e; --work: #2563a8;
@@ -11,7 +29,7 @@ export const STYLE = `
 body {
   margin: 0; background: var(--paper); color: var(--ink);
   font: 15px/1.5 Inter, "Segoe UI", system-ui, -apple-system, "Helvetica Neue", Arial, sans-serif;
-  font-variant-numeric: tabular-nums; overflow-wrap: anywhere;
+  font-variant-numeric: tabular-nums; font-variant-ligatures: none; overflow-wrap: anywhere;
 }
 main { max-width: 61rem; margin: 0 auto; padding: 2.5rem 1.5rem 5rem; }
 code { font-family: ui-monospace, "SF Mono", "Cascadia Mono", Menlo, Consolas, "Liberation Mono", monospace; font-size: .9em; }
@@ -33,7 +51,7 @@ dt { color: var(--soft); font-size: .8rem; }
 section { margin-top: 2.5rem; }
 section > p, .problem { margin: .4rem 0; }
 .problem { display: flex; align-items: baseline; }
-.word { display: inline-block; }
+.word { display: inline-block; text-indent: 0; }
 h2 { margin: 0 0 .9rem; font-size: 1.16rem; line-height: 1.3; font-weight: 600; letter-spacing: -.005em; }
 
 table { width: 100%; margin: .7rem 0; border-collapse: collapse; text-align: left; }
@@ -41,7 +59,7 @@ th, td { padding: .45rem .9rem .45rem 0; vertical-align: top; border-bottom: 1px
 th:last-child, td:last-child { padding-right: 0; }
 thead th { color: var(--soft); font-size: .8rem; vertical-align: bottom; }
 
-pre { margin: .3rem 0 .9rem; padding: .5rem .8rem; background: var(--faint); white-space: pre-wrap; }
+pre { margin: .3rem 0 .9rem; padding: .5rem .8rem; background: var(--faint); white-space: pre-wrap; text-indent: 2em hanging each-line; }
 b { font-weight: 600; }
 
 .short { white-space: nowrap; }
@@ -53,9 +71,8 @@ footer dt { color: var(--ink); font-size: inherit; }
 
 a { color: inherit; text-underline-offset: .15em; }
 h3 { margin: 1rem 0 .3rem; font-size: 1rem; }
-summary { padding: .2rem 0; cursor: pointer; }
-summary b { margin-left: .5rem; }
-details[open] { margin-bottom: 1.5rem; }
+.sign-off dl div { flex: 1; }
+.sign-off dd { height: 2rem; border-bottom: 1px solid; }
 
 .runbook h2 { margin-top: 2.5rem; }
 .runbook :is(p, ul, ol, table) { margin: .7rem 0; }
@@ -64,19 +81,24 @@ details[open] { margin-bottom: 1.5rem; }
 .runbook ul { padding-left: 1.5rem; list-style: disc; }
 
 @media print {
-  @page { margin: 16mm 14mm 18mm; @bottom-right { content: counter(page) " / " counter(pages); font: 8pt sans-serif; color: #586271; } }
+  @page {
+    margin: 16mm 14mm 18mm; font: 8pt sans-serif; color: #586271;
+    @bottom-right { content: "Page " counter(page) " of " counter(pages); width: 28mm; }
+  }
   :root { font-size: 10pt; }
   body { font-size: 9pt; }
   main { max-width: none; padding: 0; }
   h1 { font-size: 16pt; }
-  section { margin-top: 1.5rem; }
+  section { margin-top: 1.2rem; }
   h2 { margin-bottom: .4rem; }
   a { text-decoration: none; }
-  h2, h2 + p, h3, thead, p:has(+ pre) { break-after: avoid; }
-  tr, li, pre, dl, .problem, table:not(:has(tr:nth-child(9))) { break-inside: avoid; }
-  th, td { padding-block: .25rem; }
+  h2, h2 + p, h2 + dl, h3, thead, p:has(+ pre) { break-after: avoid; }
+  p, tr, li, pre, dl, .problem, :is(section, table):not(:has(tr:nth-child(9), .problem:nth-child(9))) { break-inside: avoid; }
+  table { margin-block: .4rem; font-size: 8pt; }
+  th, td { padding-block: .2rem; }
+  pre code { font-size: 7.5pt; }
   .runbook hr { break-after: page; visibility: hidden; margin: 0; }
-  .runbook { line-height: 1.35; }
+  .runbook { line-height: 1.3; }
   .runbook h2 { margin-top: 1.4rem; }
 }
 `

@@ -9,7 +9,7 @@ import { printable } from '../../core/text/printable.js'
 import { VERSION } from '../../core/version.js'
 import type { Block } from './blocks.js'
 import { Facts, Hanging, Headline, Marked, Table } from './blocks.js'
-import { STYLE } from './html-style.js'
+import { styleSheet } from './html-style.js'
 import type { Text, Tone } from './style.js'
 import { MARKS, Styled, spansOf } from './style.js'
 
@@ -29,12 +29,14 @@ export type Content = Markup | string | number | false | readonly Content[]
  * simulated.
  * @param about.kind what the page is, such as `readiness check`
  * @param about.names the families that the page covers, as text for the title
- * @param terms the words that the page explains at its end
+ * @param terms the words that the page explains after its content
+ * @param appendix details that may fill many printed pages, and so come last
  */
 export function renderReport(
   { kind, names, at, simulated }: { kind: string; names: string; at: string; simulated: boolean },
   content: Content,
   terms: Facts,
+  appendix: Content = false,
 ): string {
   return renderPage(`${simulated ? 'SIMULATOR ' : ''}${formatDay(at)}: ${kind} of ${names}`, [
     simulated &&
@@ -42,12 +44,17 @@ export function renderReport(
     markup`<p class="over">AWS CloudHSM ${kind}, written by lockstep ${VERSION}</p>\n`,
     content,
     markup`<footer>${section('How to read this page', [terms])}</footer>`,
+    appendix,
   ])
 }
 
-/** Renders a self-contained HTML file. Its security policy forbids scripts and external files. */
+/**
+ * Renders a self-contained HTML file. Its security policy forbids scripts and external files.
+ * @param title also stands at the foot of each printed page
+ */
 export function renderPage(title: string, content: Content): string {
-  const hash = sha256(STYLE).toString('base64')
+  const style = styleSheet(printable(title))
+  const hash = sha256(style).toString('base64')
   return markup`<!doctype html>
 <html lang="en">
 <head>
@@ -55,7 +62,7 @@ export function renderPage(title: string, content: Content): string {
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'sha256-${hash}'">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${title}</title>
-<style>${new Markup(STYLE)}</style>
+<style>${new Markup(style)}</style>
 </head>
 <body>
 <main>

@@ -19,17 +19,9 @@ import type {
   RegionRecord,
   RunRecord,
 } from '../../dr/record/record-schema.js'
-import type { Fact, Marked } from '../render/blocks.js'
+import type { Marked } from '../render/blocks.js'
 import { Facts, Headline, problem, Table, warnings } from '../render/blocks.js'
-import {
-  type Content,
-  inline,
-  Markup,
-  markup,
-  renderReport,
-  section,
-  toHtml,
-} from '../render/html.js'
+import { type Content, Markup, markup, renderReport, section, toHtml } from '../render/html.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
 import { listProblems } from './findings.js'
@@ -77,24 +69,32 @@ export function renderIncidentPage(record: IncidentRecord): string {
     [...families.keys()].map((family) => ({ family })),
     ({ family }) => problemsOfFamily(family, runs),
   )
-  const signatures = ['Reviewed by', 'Date', 'Signature'].map(
-    (name): Fact => [name, '_'.repeat(24)],
-  )
+  const reason = listDistinct(runs, 'reason')
+  const verdict = verdictHeading([...families.values()])
   const json = new Markup(formatJson(record).replaceAll('<', '\\u003c'))
   return renderReport(
-    { kind: 'disaster recovery record', names, at, simulated },
+    {
+      kind: 'disaster recovery record',
+      names: reason ? `${names} (${reason})` : names,
+      at,
+      simulated,
+    },
     [
-      toHtml([verdictHeading([...families.values()]), factsOf(runs)]),
+      toHtml([verdict, factsOf(runs)]),
       failoverSection(runs),
       section('What needed attention', problems),
       failbackSection([...families.values()].flat().filter(hasEndedOutage)),
+      keysSection([...families.values()].flat()),
       limitsSection(runs),
-      section('Commands', runs.map(runDetails)),
-      section('Sign-off', [new Facts(...signatures)]),
-      auditLogSection(record),
-      markup`<script type="application/json">${json}</script>\n`,
+      commandsSection(runs),
+      signOffSection(runs, verdict),
     ],
     TERMS,
+    [
+      auditLogSection(record),
+      runs.map(timelineSection),
+      markup`<script type="application/json">${json}</script>\n`,
+    ],
   )
 }
 
@@ -132,21 +132,14 @@ function problemsOfFamily(family: string, runs: readonly RunRecord[]): Marked[] 
     const { interrupted, givenUp, keys, outcome } = result
     const run = `${command} (command ${index + 1})`
     const change = interrupted === 'rotate' ? 'rotation' : interrupted
+    const missingKeys = keys.filter((key) => !hasArrived(key))
     return [
       change && `A ${change} was interrupted.`,
       givenUp.length > 0 && `The ${run} gave up ${formatList(givenUp)}.`,
-      ...[...groupBy(keys, ({ to, result }) => `${to} ${result}`).values()].map((group) => {
-        const [{ to, result }] = group
-        const labels = shortenList(
-          group.map((key) => key.label || key.reference),
-          ', ',
-          3,
-        )
-        if (result === 'shared')
-          return `The ${run} shared ${pluralize(group.length, 'key')} on ${to}: ${labels}.`
-        const verb = result === 'copied' ? result : "didn't copy"
-        return `${to} lacked ${pluralize(group.length, 'key')}, which the ${run} ${verb}: ${labels}.`
-      }),
+      ...[...groupBy(missingKeys, ({ to }) => to)].map(
+        ([to, group]) =>
+          `${to} lacked ${pluralize(group.length, 'key')}, which the ${run} didn't copy: ${listLabels(group)}.`,
+      ),
       !hasSucceeded(outcome) && `The ${run} ${OUTCOMES[outcome].text}${causeOf(result)}.`,
     ]
   })
@@ -185,7 +178,7 @@ function failoverSection(runs: readonly RunRecord[]): Content {
         : '-',
     ]
   })
-  const head = ['Family', 'Region', 'Result', 'Recovery time', 'Backup, if it was cold']
+  const head = ['Family', 'Region', 'Result', 'Recovery time', 'Backup of a cold Region']
   return section('Failover', [new Table(head, rows)])
 }
 
@@ -199,6 +192,28 @@ function failbackSection(failbacks: readonly FamilyRecord[]): Content {
   return section('Failback', [new Table(['Family', 'Works in'], rows)])
 }
 
+/** Lists the keys that failbacks have copied or shared, which is their ordinary work. */
+function keysSection(results: readonly FamilyRecord[]): Content {
+  const rows = results.flatMap(({ family, keys }) => {
+    const groups = groupBy(keys.filter(hasArrived), ({ to, result }) => `${to} ${result}`)
+    return [...groups.values()].map((group) => {
+      const [{ to, result }] = group
+      return [paint('heading', family), to, `${group.length} ${result}`, listLabels(group)]
+    })
+  })
+  const head = ['Family', 'Cluster that lacked them', 'Keys', 'Labels']
+  return section('Keys that the failback copied', [new Table(head, rows)])
+}
+
+function hasArrived({ result }: FamilyRecord['keys'][number]): boolean {
+  return result === 'copied' || result === 'shared'
+}
+
+function listLabels(keys: Readonly<FamilyRecord['keys']>): string {
+  const labels = keys.map(({ label, reference }) => label || reference)
+  return shortenList(labels, ', ', 3)
+}
+
 /** Lists what the runs haven't checked. */
 function limitsSection(runs: readonly RunRecord[]): Content {
   const results = runs.flatMap(({ command, families }) =>
@@ -207,23 +222,50 @@ function limitsSection(runs: readonly RunRecord[]): Content {
   const notes = listProblems(results, ({ command, findings }) =>
     findings
       .filter(({ code }) => code === 'NOT_CHECKED')
-      .map((note) => problem('unknown', `${headlineOf(note)} (at the ${command})`)),
+      // The failback's last `keys sync` is a task for later, which the appendix has.
+      .filter(
+        ({ severity, remedy }) =>
+          !(command === 'failback' && severity === 'note' && remedy?.command),
+      )
+      .map((note) => problem('unknown', `${headlineOf(note)} (noted by the ${command})`)),
   )
   return section("What wasn't checked", notes)
 }
 
-function auditLogSection({ auditLog }: IncidentRecord): Content {
-  const lead =
-    "lockstep wrote this record. The HSMs keep their own log of logins and changes. To read it for this time, run this with the cluster's account:"
-  const [first, ...others] = auditLog.map((command) => ExternalCommand.of(command))
-  if (first === undefined) return false
-  const folded = markup`<details><summary>The same for ${pluralize(others.length, 'other cluster')}</summary>${toHtml(others)}</details>`
-  return section("The HSMs' audit log", [lead, first, others.length > 0 ? folded : ''])
+function commandsSection(runs: readonly RunRecord[]): Content {
+  const rows = runs.map(({ command, families, startedAt, outcome }, index) => {
+    const { tone, text } = OUTCOMES[outcome]
+    return [
+      `${index + 1}. ${command}`,
+      namesOf(families),
+      formatSecond(startedAt),
+      paint(tone, text),
+    ]
+  })
+  return section('Commands', [new Table(['Command', 'Families', 'Started (UTC)', 'Result'], rows)])
 }
 
-/** Shows a run as one line, which unfolds to its findings and steps. */
-function runDetails(run: RunRecord, index: number): Markup {
-  const { command, outcome, startedAt, families, timeline } = run
+/** Draws the lines to sign on. It repeats what is signed, since it may be printed on a later page. */
+function signOffSection(runs: readonly RunRecord[], verdict: Headline): Content {
+  const reason = listDistinct(runs, 'reason')
+  const name = reason ? `"${reason}"` : 'the outage or drill'
+  const subject = `This is the record of ${name}, begun on ${formatMinute(runs[0]?.startedAt ?? '')}. Its result: ${verdict.text}.`
+  const lines = ['Reviewed by', 'Date', 'Signature'].map(
+    (label) => markup`<div><dt>${label}</dt><dd></dd></div>`,
+  )
+  return markup`<div class="sign-off">${section('Sign-off', [subject, markup`<dl>${lines}</dl>`])}</div>\n`
+}
+
+function auditLogSection({ auditLog }: IncidentRecord): Content {
+  const lead =
+    "The HSMs keep their own log of logins and changes, which you can compare with this record. Each command shows one cluster's log for this period. Run it in that cluster's account."
+  const commands = auditLog.map((command) => ExternalCommand.of(command))
+  return commands.length > 0 && section("Appendix: the HSMs' audit log", [lead, ...commands])
+}
+
+/** Shows a run's steps and findings. */
+function timelineSection(run: RunRecord, index: number): Content {
+  const { command, families, timeline } = run
   const findings = families.flatMap(({ family, findings }) =>
     findings.map((finding) => [family, headlineOf(finding)]),
   )
@@ -231,32 +273,33 @@ function runDetails(run: RunRecord, index: number): Markup {
     at.slice(11, 21),
     families.length > 1 && family ? `${family}: ${text}` : text,
   ])
-  const { tone, text } = OUTCOMES[outcome]
-  const details = [
+  return section(`Appendix: the steps of the ${command} (command ${index + 1})`, [
     factsOf([run]),
     new Table(['Time (UTC)', 'Step'], steps),
     new Table(['Family', 'Finding'], findings),
-  ]
-  return markup`<details><summary>${index + 1}. The ${command} of ${namesOf(families)} at ${formatSecond(startedAt)} UTC ${inline(paint(tone, text))}</summary>
-${toHtml(details)}</details>\n`
+  ])
 }
 
 /** Lists who started these runs, when and why. */
 function factsOf(runs: readonly RunRecord[]): Facts {
-  function listDistinct(key: 'reason' | 'skipped' | 'by' | 'accounts' | 'host'): string {
-    return [...new Set(runs.flatMap((run) => run[key] ?? []))].join(', ')
-  }
   // A command that had nothing to do must not make the outage look longer.
   const last = runs.findLast(({ outcome }) => outcome !== 'up-to-date') ?? runs.at(-1)
   return new Facts(
-    ['Reason', listDistinct('reason') || 'none given'],
-    ['Skipped', listDistinct('skipped')],
+    ['Reason', listDistinct(runs, 'reason') || 'none given'],
+    ['Skipped', listDistinct(runs, 'skipped')],
     ['Started (UTC)', formatSecond(runs[0]?.startedAt ?? '')],
     ['Ended (UTC)', formatSecond(last?.endedAt ?? '')],
-    ['Run by', listDistinct('by') || "not known, since AWS didn't answer"],
-    ['Account', listDistinct('accounts')],
-    ['Host', listDistinct('host')],
+    ['Run by', listDistinct(runs, 'by') || "not known, since AWS didn't answer"],
+    ['Account', listDistinct(runs, 'accounts')],
+    ['Host', listDistinct(runs, 'host')],
   )
+}
+
+function listDistinct(
+  runs: readonly RunRecord[],
+  key: 'reason' | 'skipped' | 'by' | 'accounts' | 'host',
+): string {
+  return [...new Set(runs.flatMap((run) => run[key] ?? []))].join(', ')
 }
 
 function namesOf(families: readonly { readonly family: string }[]): string {

@@ -1,5 +1,5 @@
 import { Marked } from 'marked'
-import { formatList } from '../../core/text/format.js'
+import { formatDay, formatList } from '../../core/text/format.js'
 import { codeBlock, Markup, markup, renderPage } from '../render/html.js'
 
 /**
@@ -10,9 +10,16 @@ const converter = new Marked({
   renderer: { html: ({ text }) => markup`${text}`.text, code: ({ text }) => codeBlock(text).text },
 })
 
-/** Renders the runbook, which is Markdown, as a page for printing. */
-export function renderRunbookPage(families: readonly string[], markdown: string): string {
+/**
+ * Renders the runbook, which is Markdown, as a page for printing.
+ * @param writtenAt UTC, ISO 8601
+ */
+export function renderRunbookPage(
+  families: readonly string[],
+  markdown: string,
+  writtenAt: string,
+): string {
   const content = new Markup(converter.parse(markdown, { async: false }))
-  const title = `Disaster recovery runbook: ${formatList(families)}`
+  const title = `${formatDay(writtenAt)}: disaster recovery runbook of ${formatList(families)}`
   return renderPage(title, markup`<div class="runbook">${content}</div>`)
 }

@@ -1,6 +1,7 @@
 import { FamilyCommand } from '../../cli/family-command.js'
 import { familiesArg, ignoredAllFlag, outFlag, settingsFlags } from '../../cli/flags.js'
 import { renderRunbookPage } from '../../cli/views/runbook-page.js'
+import { isoTime } from '../../core/io/clock.js'
 import { buildRunbook } from '../../dr/runbook.js'
 
 /** Runs `lockstep dr runbook`, which writes the runbook as Markdown or as a page. */
@@ -24,7 +25,9 @@ export default class DrRunbook extends FamilyCommand {
     // A mistake in one family is an error here, since a runbook without it would look complete.
     const families = await Promise.all(names.map((name) => this.openFamily(name)))
     const markdown = await buildRunbook(families, { isAll, globalFlags: this.io.globalFlags })
-    await this.writeDocument(this.format === 'html' ? renderRunbookPage(names, markdown) : markdown)
+    await this.writeDocument(
+      this.format === 'html' ? renderRunbookPage(names, markdown, isoTime(Date.now())) : markdown,
+    )
     return { markdown }
   }
 }

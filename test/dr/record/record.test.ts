@@ -29,7 +29,10 @@ test('a record says "recovered" only after the failback, whatever its reason, an
   expect(page).toContain(RECOVERED)
   expect(page).toContain('A rotation was interrupted')
   expect(page).toMatch(/failback \(command 2\) (failed|paused)/)
-  expect(page).toMatch(/lacked \d keys?, which .* copied/)
+  const sections = page?.split('<h2>') ?? []
+  expect(sections.filter((text) => text.includes(`made-in-${EU}`))).toEqual([
+    expect.stringMatching(/^Keys that the failback copied/),
+  ])
 })
 
 test("a record names a key that was left out, and doesn't hide a family that failed", async () => {
@@ -100,6 +103,6 @@ async function startDrill() {
     ...fleet,
     read,
     run: (line: string) => runOnFleet({ env: fleet.env, cwd: fleet.dir }, line),
-    firstPage: async () => (await read()).split('<details>')[0],
+    firstPage: async () => (await read()).split('<footer>')[0],
   }
 }
