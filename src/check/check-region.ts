@@ -95,7 +95,8 @@ export function noteColdClusterCost(
 ): void {
   for (const { region, hsms } of startedClusters(settings, clusters)) {
     const message = `AWS charges for ${pluralize(hsms.length, 'HSM')} in ${region} until you delete them`
-    findings.note('STARTED', message, 'After the failback, delete its HSMs as the runbook shows.')
+    const remedy = `To stop paying for the HSMs in ${region}, see "Go cold again" in docs/disaster-recovery.md.`
+    findings.note('STARTED', message, remedy)
   }
 }
 

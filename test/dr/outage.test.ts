@@ -238,7 +238,7 @@ describe('a failover', () => {
     const { outcome, findings } = await failOverFrom(world, [US])
     expect(outcome).toBe('partial')
     expect(world.calls.matching({ name: 'login' })).toEqual([])
-    expect(findings.at(-1)?.message.headline).toContain("aren't held")
+    expect(findings.at(-1)?.message.headline).toContain("aren't on hold")
   })
 
   test('tries a remembered refusal once more, and stops nothing if the password works', async () => {

@@ -6,7 +6,7 @@ import { split } from 'shlex'
 import { extractRecordJson } from '../../src/cli/output-files.js'
 import { runsOf } from '../../src/dr/record/record.js'
 import { recordSchema } from '../../src/dr/record/record-schema.js'
-import { expectAtAGlance } from '../assertions/screens.js'
+import { expectAtAGlance, expectScreen } from '../assertions/screens.js'
 import { listenOnLoopback } from '../aws/stand-ins.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
@@ -91,6 +91,9 @@ test("the runbook's two commands take three families through an outage, and no a
 
   const failbackRun = await paste(failback, host)
   expect(failbackRun).toMatchObject({ exitCode: 6, questions: 1 + FAMILIES.length })
+  for (const { name } of FAMILIES)
+    expect(failbackRun.screen).toMatch(new RegExp(`${name} \\(\\d of 3\\): Copy`))
+  expect(failbackRun.screen).toMatch(/\(1 of 3\): Copy.*\(2 of 3\): Copy.*\(3 of 3\): Copy/s)
   expect(hooks.splice(0)).toEqual([
     `stop payments in ${US}`,
     `start payments in ${US} with 27 keys`,
@@ -110,11 +113,11 @@ test("the runbook's two commands take three families through an outage, and no a
   )
 
   const page = await readFile(join(fleet.dir, 'outage.html'), 'utf8')
-  const [firstPage] = page.split('<details>')
+  const [firstPage] = page.split('<footer>')
   expect(firstPage).toContain(`recovered from the loss of ${US}`)
   expect(firstPage).toContain('A rotation was interrupted')
   for (const { source, newKeys } of FAMILIES)
-    expect(firstPage).toContain(`${source} lacked ${newKeys} keys`)
+    expect(firstPage).toMatch(new RegExp(`${source}.*>${newKeys} copied`))
   const record = recordSchema.parse(extractRecordJson(page))
   const changes = runsOf(record).map(({ command, timeline }) => {
     const count = (kind: string) => timeline.filter(({ type }) => type === kind).length
@@ -125,6 +128,21 @@ test("the runbook's two commands take three families through an outage, and no a
     { command: 'failback', newHsms: 0, writes: 1, keys: 40 },
   ])
   expect(record.auditLog).toHaveLength(6)
+})
+
+test("a failback of three families ends with each one's last sync, and with how to go cold", async () => {
+  await using fleet = await simulate(describeFleet())
+  using applications = await listenForHooks(fleet, [])
+  const host = { env: { ...fleet.env, ADMIN: 'TEST-officer-1' }, cwd: fleet.dir }
+  await writeFile(
+    join(fleet.dir, 'lockstep.yaml'),
+    JSON.stringify(describeSettings(applications.port)),
+  )
+  await runOnFleet(host, 'rotate:start --all --yes')
+  await runOnFleet(host, `dr:failover --all --yes --lost ${US} --start ${AP}`)
+  const { stdout } = await runOnFleet(host, 'dr:failback --all --yes')
+  expectScreen('failback-all.txt', stdout)
+  expectAtAGlance(stdout, /Failed back/)
 })
 
 test('a command that is killed stays in the record, with its writes and copied keys so far', async () => {

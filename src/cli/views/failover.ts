@@ -1,13 +1,14 @@
 // The last screens of `dr failover` and `dr failback`.
 
-import { formatDay, formatList } from '../../core/text/format.js'
+import type { Step } from '../../core/steps/step.js'
+import { formatDay, formatList, pluralize } from '../../core/text/format.js'
 import type { FailbackResult } from '../../dr/failback/failback.js'
 import type { FailoverResult } from '../../dr/failover/failover-result.js'
 import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
 import type { Condition } from '../../family/regions/condition.js'
 import type { FailedResult } from '../../family/results/command-result.js'
-import { readinessOf } from '../../family/results/findings.js'
-import { type Block, paragraphs, problem } from '../render/blocks.js'
+import { type Finding, readinessOf } from '../../family/results/findings.js'
+import { type Block, paragraphs, problem, warnings } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
 import { stepsToStart, warnOfStopped } from './change-result.js'
@@ -48,9 +49,13 @@ export function failoverView(verbose = false): ResultView<FailoverResult> {
         )
         .join(', '),
     ],
-    problems({ findings, error, next }) {
+    problems({ findings, error, next, regions }) {
       const otherFindings = findings.filter(({ code }) => code !== error?.code)
-      return [...(error ? [errorProblem(error)] : []), ...problemsOf(otherFindings, next, verbose)]
+      return [
+        ...(error ? [errorProblem(error)] : []),
+        ...problemsOf(otherFindings, next, verbose),
+        ...warnings(...describeRestoredKeys(regions)),
+      ]
     },
     firstSteps: ({ needsCluster, regions, findings, change }) => [
       ...(needsCluster || verbose ? regions.flatMap(({ create }) => create) : []),
@@ -72,13 +77,15 @@ export function failbackView(verbose = false): ResultView<FailbackResult> {
     verdict: verdictOnFailback,
     columns: ['Send traffic to', 'Password', 'Keys copied'],
     cells: cellsOfFailback,
-    problems({ outcome, error, change, findings, next }) {
+    problems({ outcome, error, change, findings, next }, lastSteps = []) {
       // `renderKeyPreview` has shown a dry run's findings.
       if (outcome === 'planned') return []
+      const otherFindings = findings.filter((finding) => !isSaidBy(lastSteps, finding))
       return error && change
         ? [...warnOfStopped(change.status), errorProblem(error, error.remedy)]
-        : problemsOf(findings, next, verbose)
+        : problemsOf(otherFindings, next, verbose)
     },
+    lastSteps: stepsAfterFailback,
   }
 }
 
@@ -125,17 +132,33 @@ function verdictOnFailover(failovers: readonly FailoverResult[], count: number):
 
 /**
  * Returns a failover's cell about keys. Keys can't be compared with a lost Region, but those of a
- * cluster that was cold are counted.
+ * cluster that was cold are counted. The cell has room for that only if no other Region works.
  */
 function describeRemainingKeys({ regions }: FailoverResult): string {
+  const [first, ...others] = regions.filter(({ works }) => works)
+  if (first === undefined) return '-'
+  if (others.length > 0 || !wasCold(first)) return 'not compared'
+  const origin = `from ${describeBackup(first)}`
+  return first.keys === null ? origin : `${first.keys}, ${origin}`
+}
+
+/** If several Regions work, returns a sentence about the keys of each one that was cold. */
+function describeRestoredKeys(regions: readonly RemainingRegion[]): string[] {
   const working = regions.filter(({ works }) => works)
-  const cells = working.map(({ region, findings, started, keys, backupAt }) => {
-    if (!findings.some(({ code }) => code === 'STARTED')) return 'not compared'
-    // Once a cluster has started, its newest backup is no longer the one that it has started from.
-    const backup = started && backupAt ? `the backup of ${formatDay(backupAt)}` : 'a backup'
-    return `${keys ?? 'those'}${working.length > 1 ? ` in ${region}` : ''} from ${backup}`
+  if (working.length < 2) return []
+  return working.filter(wasCold).map((restored) => {
+    const keys = restored.keys === null ? 'its keys' : pluralize(restored.keys, 'key')
+    return `${restored.region} has ${keys} from ${describeBackup(restored)}`
   })
-  return [...new Set(cells)].join('; ') || '-'
+}
+
+function wasCold({ findings }: RemainingRegion): boolean {
+  return findings.some(({ code }) => code === 'STARTED')
+}
+
+function describeBackup({ started, backupAt }: RemainingRegion): string {
+  // Once a cluster has started, its newest backup is no longer the one that it has started from.
+  return started && backupAt ? `the backup of ${formatDay(backupAt)}` : 'a backup'
 }
 
 function verdictOnFailback(failbacks: readonly FailbackResult[], count: number): Verdict {
@@ -163,6 +186,34 @@ function describeEnded(failbacks: readonly FailbackResult[]): string {
   return returned ? `Gave up ${givenUp}, and failed back to ${returned}` : `Gave up ${givenUp}`
 }
 
+/**
+ * Returns the tasks that are left after the failbacks, in order: updating the admins, copying the
+ * last keys, and deleting started HSMs. While something is more urgent, the first two stay notes.
+ */
+function stepsAfterFailback(results: readonly (FailbackResult | FailedResult)[]): Step[] {
+  const failbacks = results.filter(({ outcome }) => outcome !== 'up-to-date')
+  // A started cluster may still have to carry the traffic.
+  if (!failbacks.every(canMoveTrafficBack)) return []
+  const findings = failbacks.flatMap((failback) => failback.findings)
+  const isDone = failbacks.every(({ outcome }) => outcome === 'done')
+  const codes: Finding['code'][] = isDone ? ['BEHIND', 'NOT_CHECKED', 'STARTED'] : ['STARTED']
+  return codes
+    .flatMap((code) => findings.filter((finding) => finding.code === code))
+    .flatMap(({ remedy }) => remedy ?? [])
+}
+
+function canMoveTrafficBack(result: FailbackResult | FailedResult): boolean {
+  return (
+    'returned' in result && listReturned(result) !== '' && readinessOf(result.findings) === 'ready'
+  )
+}
+
+/** Tells whether a note only names a command or a cost that one of these steps names too. */
+function isSaidBy(steps: readonly Step[], { code, remedy }: Finding): boolean {
+  if (remedy === null || !steps.includes(remedy)) return false
+  return remedy.command !== undefined || code === 'STARTED'
+}
+
 function cellsOfFailback(failback: FailbackResult): Text[] {
   const { outcome, changed, error, change, returned } = failback
   if (outcome === 'up-to-date') return ['not failed over']
@@ -175,7 +226,7 @@ function cellsOfFailback(failback: FailbackResult): Text[] {
   const wasCompared = failback.regions.some(({ keys }) => keys !== null)
   return [
     listReturned(failback) || (hasUnusable ? paint('warning', "don't move it yet") : '-'),
-    wasSet ? 'was set' : 'up to date',
+    wasSet ? 'was updated' : 'up to date',
     describeCopies(failback) || (wasCompared ? 'none' : '-'),
   ]
 }

@@ -8,13 +8,22 @@ import { joinText, paint } from '../render/style.js'
 
 /**
  * Renders steps that are all to be taken, each only once: the first after "Next:", and the others
- * after "And:".
+ * after "And:". Neighbors that differ only in their command share one instruction.
  */
 export function renderSteps(...steps: (Step | null | undefined)[]): Block[] {
   const presentSteps = steps.flatMap((step) => step ?? [])
-  return distinctBy(presentSteps, (step) => JSON.stringify(step)).flatMap((step, index) =>
-    renderStep(index === 0 ? 'Next:' : 'And:', step),
-  )
+  const distinctSteps = distinctBy(presentSteps, (step) => JSON.stringify(step))
+  return distinctSteps.flatMap((step, index) => {
+    const previous = distinctSteps[index - 1]
+    if (previous === undefined) return renderStep('Next:', step)
+    return step.command && canShareInstruction(previous, step)
+      ? [step.command]
+      : renderStep('And:', step)
+  })
+}
+
+function canShareInstruction(first: Step, second: Step): boolean {
+  return first.instruction === second.instruction && !first.alternative && !second.alternative
 }
 
 function renderStep(label: string, { instruction, command, alternative }: Step): Block[] {

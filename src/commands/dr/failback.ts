@@ -36,9 +36,15 @@ export default class DrFailback extends ChangeCommand {
     // notice a typo.
     if (all && yes && except)
       throw new LockstepError('USAGE', '--except with --yes needs the name of one family')
+    // Each family asks for itself, since one question for all could wait forever for a family that
+    // has to take its turn. They run in parallel, so they are numbered in the order in which they ask.
+    const asked: string[] = []
     const confirmKeys = async (plan: KeySyncResult) => {
+      if (!asked.includes(plan.family)) asked.push(plan.family)
+      const position = all ? ` (${asked.indexOf(plan.family) + 1} of ${families.names.length})` : ''
       const headline = keyPlanHeadline([plan])
-      const isConfirmed = await this.confirm(renderKeyPlan([plan]), `${plan.family}: ${headline}?`)
+      const question = `${plan.family}${position}: ${headline}?`
+      const isConfirmed = await this.confirm(renderKeyPlan([plan]), question)
       recorder.addPlan(plan.family, headline, isConfirmed)
       return isConfirmed
     }

@@ -231,7 +231,7 @@ function withFollowUps(
 ): FailbackResult {
   const followUps = findFollowUps(plan, rejoin, except)
   const next = result.next ?? followUps[0]?.remedy ?? null
-  // A screen about several families shows only one family's step, so it needs every note.
+  // A screen about several families may show only one family's step, so it needs every note.
   const notes = all ? followUps : followUps.filter(({ remedy }) => remedy !== next)
   return { ...result, next, findings: [...result.findings, ...notes] }
 }
@@ -242,7 +242,7 @@ function withFollowUps(
  */
 function findingsAfterFailback(
   { family, regions }: PlannedChange,
-  { syncs, returning }: FailbackRejoin,
+  { syncs, returning, copiesKeys }: FailbackRejoin,
   status: Status,
 ): Finding[] {
   const findings = new Findings(null)
@@ -255,7 +255,7 @@ function findingsAfterFailback(
       findings.add(
         'error',
         'FAILED_OVER',
-        `you skipped ${region}, which counts as lost, and whose keys weren't compared`,
+        `you skipped ${region}, so it counts as lost, and its keys weren't compared`,
         { needs: 'failback' },
       )
   }
@@ -267,6 +267,8 @@ function findingsAfterFailback(
     findings.note(
       'NOT_CHECKED',
       "Keys weren't compared, so any that were made during the outage may be missing",
+      // Unless `--no-keys` has left them out, the reason is that the utility can't copy keys.
+      copiesKeys ? 'Copy any new keys by hand, now and again when the traffic is back.' : undefined,
     )
   noteUncheckedRegions(regions, findings)
   noteColdClusterCost(family.settings, clusters, findings)
@@ -278,7 +280,7 @@ function noteUncheckedRegions(regions: readonly RegionWithUsers[], findings: Fin
   for (const { region, clusters } of regions.filter(hasUncontactedHsms)) {
     // Only a cold standby can do without a route, and is meant to lose its HSMs again.
     const ifCold = clusters.every(({ role }) => role === 'cold')
-      ? ". Without a route, checks and rotations fail until they're gone."
+      ? ". If it can't reach them, checks and rotations fail until you delete them."
       : ''
     findings.note('NOT_CHECKED', `lockstep didn't check the HSMs in ${region.name}${ifCold}`)
   }

@@ -194,10 +194,10 @@ function failoverNotes({
 
 function describeFailedWrites(writes: readonly OutageWrite[]): string {
   if (writes.includes('earlier-outage'))
-    return "lockstep couldn't record this failover, but an earlier one still holds jobs"
+    return "lockstep couldn't record this failover, but an earlier one keeps scheduled rotations on hold"
   if (writes.includes('unanswered'))
-    return "AWS didn't confirm the failover's record, so jobs may or may not be held"
-  return "lockstep couldn't record the failover, so scheduled jobs aren't held"
+    return "AWS didn't confirm that the failover is recorded, so scheduled rotations may not be on hold"
+  return "lockstep couldn't record the failover, so scheduled rotations aren't on hold"
 }
 
 /**

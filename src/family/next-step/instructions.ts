@@ -57,7 +57,7 @@ const SENTENCES = {
 
   // Keys
   'keys-missing': 'Sync the missing keys, unless they were deleted on purpose:',
-  'keys-made-meanwhile': 'Copy the keys made meanwhile:',
+  'keys-made-meanwhile': 'Copy any keys made since the failback:',
   'keys-unshared': "Share the other user's keys, and then fail over again:",
   'other-user-owns-keys':
     'The other user probably owns the keys. To switch the applications to that user, rotate:',

@@ -63,6 +63,7 @@ test('an incident record has the time until a cold Region worked, and the backup
   await world.time.pass(10 * MINUTE)
   world.hsms.add(C)
   const second = await runAndRecord('failover', () => failOverFromSource(world))
+  expectScreen('failover-warm-and-started.txt', screenOfFailover(second.result))
   const failback = await runAndRecord('failback', () => failBackToSource(world))
   expectScreen('failback.txt', screenOfFailback(failback.result))
 
@@ -71,6 +72,8 @@ test('an incident record has the time until a cold Region worked, and the backup
   expect(second.record.families[0]?.regions[1]?.secondsUntilWorking).toBeGreaterThan(600)
   const page = renderIncidentPage(record)
   expect(parseRecord(extractRecordJson(page) ?? {})).toEqual(record)
+  // The foot of each printed page names the drill, whose reason can't end the style sheet.
+  expect(page).toContain('record of payments (DR-1 \\3c \\2f script\\3e )"; }')
   expectScreen(
     'drill.html',
     /<main>.*(?=<script)/s.exec(page)?.[0].replace(VERSION, 'VERSION') ?? '',

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { renderResults } from '../../../src/cli/views/command-result.js'
 import { failbackView } from '../../../src/cli/views/failover.js'
 import type { FailbackRequest, FailbackResult } from '../../../src/dr/failback/failback.js'
-import { commandsIn, expectScreen } from '../../assertions/screens.js'
+import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
 import { AP, B, EU, type Layout, US } from '../../world/layout.js'
 import { failBackOne } from '../../world/recovery.js'
@@ -42,6 +42,11 @@ test('a failback from a started cluster is done, and names rotate admin before a
   expect(result.outcome).toBe('done')
   expect(tasksOf(result)).toEqual([ROTATE_ADMIN, LAST_SYNC])
   expectScreen('failback-admins.txt', renderResults([result], failbackView()))
+})
+
+test('a failback with CMU ends with copying keys by hand', async () => {
+  const result = await failBack(await withStartedStandby({ utility: 'cmu', secondAdmin: false }))
+  expectScreen('failback-cmu.txt', renderResults([result], failbackView()))
 })
 
 test('an unfinished rotation comes before rotate admin and the last sync', async () => {
@@ -89,9 +94,11 @@ test("the last sync leaves out the family's keys that the failback has left out"
   expect(tasksOf(result)).toEqual([`${LAST_SYNC} --except destroyed`])
 })
 
-test('a failback names no rotate admin while another Region is still lost', async () => {
+test('a failback names neither rotate admin nor going cold while another Region is still lost', async () => {
   const world = await withStartedStandby({
     clusters: [...(COLD_STANDBY.clusters ?? []), { region: AP, hsms: 2 }],
   })
-  expect(tasksOf(await failBack(world, { skip: skipping(AP) }))).not.toContain(ROTATE_ADMIN)
+  const result = await failBack(world, { skip: skipping(AP) })
+  expect(tasksOf(result)).not.toContain(ROTATE_ADMIN)
+  expect(textOf(renderResults([result], failbackView()))).not.toContain('Go cold again')
 })

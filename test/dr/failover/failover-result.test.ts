@@ -34,9 +34,9 @@ describe("the outage's write", () => {
   })
 
   test.each([
-    ['deny', "aren't held"],
-    ['drop-before', 'may or may not'],
-    ['drop-after', 'may or may not'],
+    ['deny', "aren't on hold"],
+    ['drop-before', 'may not be on hold'],
+    ['drop-after', 'may not be on hold'],
   ] as const)('with the fault %s, is reported with "%s"', async (fault, words) => {
     const world = await rotatedWorld(SCHEDULED)
     world.calls.at(STATE_WRITE, fault, 'always')
