@@ -46,7 +46,7 @@ export function batchHeadline(plans: readonly PlanSummary[]): string {
 /** Returns the title of a failover that only starts cold clusters. */
 export function startHeadline(starts: readonly StartPlan[]): string {
   const regions = [...new Set(starts.map(({ cluster }) => cluster.region))]
-  return `Fail over to the cold ${regions.length > 1 ? 'Regions' : 'Region'} ${formatList(regions)}`
+  return `Fail over, and start the cold ${regions.length > 1 ? 'Regions' : 'Region'} ${formatList(regions)}`
 }
 
 /**
