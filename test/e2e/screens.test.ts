@@ -15,7 +15,7 @@ test('a hook that fails keeps all its lines under its step, and the pause fits t
     `\nStage 2 of 2: eu-west-1\n  Running before-change\n${lines}  ✖ before-change failed (`,
   )
   expect(shown).toMatch(
-    /syncUser .*\n.*Published .*\n.*Running .*\n {4}\| started\n.*✔ Started .*\n.*s of downtime/,
+    /✔ hsm-.* login verified\n.*Published .*\n.*Running .*\n {4}\| started\n.*✔ Started .*\n.*s of downtime/,
   )
   expect(shown).not.toMatch(/[◼❯⠀-⣿]/)
   expect(shown.match(/exited with code 1/g)).toHaveLength(1)

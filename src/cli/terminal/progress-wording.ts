@@ -25,7 +25,7 @@ export const TARGET_RESULTS: Record<TargetEvent['type'], Verdict> = {
   write: { tone: 'unknown', text: 'not confirmed' },
   copied: { tone: 'ok', text: 'success reported' },
   verified: { tone: 'ok', text: 'login verified' },
-  accepted: { tone: 'ok', text: 'failed, but the password already works' },
+  accepted: { tone: 'ok', text: 'not confirmed, but login verified' },
   'logged-in': { tone: 'ok', text: 'login verified' },
   refused: { tone: 'failed', text: 'login refused' },
 }

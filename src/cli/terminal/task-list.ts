@@ -4,19 +4,20 @@ import type { LiveTasks } from './live-tasks.js'
 
 /**
  * Draws an animated list on stderr, of what is running and what waits.
- * @param read is called several times a second, to keep clocks up to date
+ * @param read is called several times a second, to keep the running titles up to date
  * @returns a function that takes the list off the screen
  */
 export function showTaskList(read: () => LiveTasks): () => Promise<void> {
+  let hasStarted = false
   let isRemoved = false
   class StderrRenderer extends DefaultRenderer {
     // listr2 only checks whether stdout is a terminal, but this list is drawn on stderr.
     static override nonTTY = true
 
-    // Removing the list completes its tasks. Stop drawing then, or they would briefly get check
-    // marks as if they had succeeded.
+    // Draw only while the tasks run. Before that, listr2 shows a part of the list. And removing the
+    // list completes its tasks, which would briefly get check marks as if they had succeeded.
     override update(): void {
-      if (!isRemoved) super.update()
+      if (hasStarted && !isRemoved) super.update()
     }
 
     override create(): string {
@@ -33,9 +34,12 @@ export function showTaskList(read: () => LiveTasks): () => Promise<void> {
     (title, index): ListrTask => ({
       title: printable(title),
       async task(_, task) {
-        const timer = setInterval(() => {
+        function refresh(): void {
           task.title = printable(read().running[index] ?? title)
-        }, 250)
+        }
+        hasStarted = true
+        refresh()
+        const timer = setInterval(refresh, 100)
         await removed
         clearInterval(timer)
       },

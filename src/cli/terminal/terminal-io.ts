@@ -119,6 +119,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   expectChange(plan: PlanSummary): void {
     const progress = this.#progressByFamily.get(plan.family) ?? this.#progress
     progress.expectChange(plan)
+    if (this.#isAnimated) this.note()
   }
 
   /** Animates a line for work that may change something, in place of the previous one. */
@@ -137,11 +138,14 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
     const event = withMessage(rawEvent)
     this.emit('event', family ? { family, ...event } : event)
     const progress = this.#progressByFamily.get(family ?? '') ?? this.#progress
+    const outline = this.#outlineOfList()
     progress.apply(event)
     if (event.type === 'wait-started' && !this.#isLive) this.#remindOfWaits()
     if (progress.isInHook) hook.watch(() => this.#remindOfHook(progress))
     else hook.stopWatching()
     this.#printEvent(progress, event)
+    // The list would flicker if every event replaced it.
+    if (this.#outlineOfList() !== outline) this.note()
   }
 
   #printEvent(progress: Progress, event: RunEvent): void {
@@ -153,8 +157,10 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
       this.note(...(this.#isLive ? belowHeading(progress, lines) : lines))
     } else if (event.type === 'signatures-needed')
       this.note(...event.message.withPrefix(prefix).lines, ...event.commands)
-    else if (this.#isLive) this.note(...permanentLines(progress, event))
-    else {
+    else if (this.#isLive) {
+      const lines = permanentLines(progress, event)
+      if (lines.length > 0) this.note(...lines)
+    } else {
       const quotations = event.type === 'refused' ? [new Quotation(event.words)] : []
       for (const line of logLines(progress, event, this.#options.verbose))
         this.note(withTimestamp(prefix + line), ...quotations)
@@ -285,6 +291,13 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
       !this.#allProgress.some(({ isInHook }) => isInHook) &&
       this.#tasks().running.length > 0
     )
+  }
+
+  /** Returns all of the task list but the running titles, which it refreshes by itself. */
+  #outlineOfList(): string | null {
+    if (!this.#isAnimated) return null
+    const { running, waiting, laterStages } = this.#tasks()
+    return JSON.stringify([running.length, waiting, laterStages])
   }
 
   #tasks(): LiveTasks {

@@ -64,6 +64,7 @@ export class HsmWriter {
   readonly #loggedInSessions = new WeakSet<HsmSession>()
   /** Whether a verified HSM is copied to the others, if the utility can do that. */
   #mayCopy = true
+  #isForUndo = false
   /**
    * When the stage stops repeating writes that fail in unknown words, in milliseconds since 1970.
    * The first such failure sets it. The writers of the stage's undo share this object.
@@ -131,6 +132,7 @@ export class HsmWriter {
     const { family, sessions, guard, leases, retries, createdUsers } = this
     const writer = new HsmWriter(family, [goal], sessions, guard, leases, retries, createdUsers)
     writer.stopCopying()
+    writer.#isForUndo = true
     writer.#logoutWait = this.#logoutWait
     return writer
   }
@@ -399,6 +401,8 @@ export class HsmWriter {
    * `repair --restart` finds an application that would block the next rotation.
    */
   #warnIfNotStopped({ cluster, target, credential }: Write): void {
+    // In an undo, that is usually why the stage has failed, which the last screen says.
+    if (this.#isForUndo) return
     const { settings, io } = this.family
     if (this.goalOf(cluster).downtime !== 'stop' || !settings.hooks['before-change']) return
     const message = `${credential.user.name} is still logged in on ${formatTarget(target)} after before-change. That would block a new password.`

@@ -88,6 +88,17 @@ describe('what stays', () => {
     expect(JSON.stringify(world.events)).not.toContain('the hook after-change')
   })
 
+  test("an undo doesn't repeat that the user is logged in", async () => {
+    const world = new World({ hooks: true })
+    world.settings = {
+      ...world.settings,
+      hooks: { ...world.settings.hooks, 'before-change': world.settings.hooks['after-change'] },
+    }
+    expect((await world.change('rotate')).error?.code).toBe('USER_LOGGED_IN')
+    expect(replay(world).screen).toContain('not confirmed, but login verified')
+    expect(world.events.filter(({ type }) => type === 'warning')).toEqual([])
+  })
+
   test('with alternating users, applications are restarted, and have no downtime', async () => {
     const keys = [{ label: 'card', owner: USER }]
     const shown = replay(await rotatedWorld({ alternate: true, hooks: true, keys }))
