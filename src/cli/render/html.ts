@@ -135,7 +135,7 @@ function drawBlock(block: Block | Markup, globalFlags: GlobalFlags): Content {
 /**
  * Draws a text within a line. A piece that has a tone gets its icon, since paper may have no color.
  */
-export function inline(text: Text): Content {
+function inline(text: Text): Content {
   return spansOf(text).map(({ text, style }) => {
     if (style === undefined) return text
     return markup`<b class="${style}">${style in MARKS && icon(style as Tone)}${text}</b>`

@@ -274,7 +274,7 @@ function describePause(region: string, code: string): Message {
   const meaning = Object.entries(ERROR_CODES).find(([known]) => known === code)?.[1]
   return new Message(
     `The change paused in ${region} with this error:`,
-    meaning ? `${meaning} (${code})` : new Quotation(code),
+    ...(meaning ? [meaning, `Code: ${code}`] : [new Quotation(code)]),
   )
 }
 

@@ -268,7 +268,9 @@ function findingsAfterFailback(
       'NOT_CHECKED',
       "Keys weren't compared, so any that were made during the outage may be missing",
       // Unless `--no-keys` has left them out, the reason is that the utility can't copy keys.
-      copiesKeys ? 'Copy any new keys by hand, now and again when the traffic is back.' : undefined,
+      copiesKeys
+        ? 'Copy any new keys by hand, and repeat that when the traffic is back.'
+        : undefined,
     )
   noteUncheckedRegions(regions, findings)
   noteColdClusterCost(family.settings, clusters, findings)

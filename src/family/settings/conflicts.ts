@@ -111,6 +111,7 @@ function findSecretMistake(family: FamilySettings): Conflict | null {
     const message = new Message(
       'secret must contain {user}, because each user needs a separate secret',
       'If applications already read this secret, you can keep its name: put the new user into a second family, with the same clusters and its own state and secret.',
+      'If you have just removed "alternate", undo that edit, and follow "End alternating" in docs/change-a-family.md.',
     )
     return { key, message }
   }
