@@ -1,14 +1,11 @@
 // Translates a command of cloudhsm_mgmt_util (CMU) that was typed after "lockstep". Its arguments
-// may include a password, so only IDs and a user's name are ever repeated.
+// may include a password, so only IDs are ever repeated.
 
 import { LockstepCommand } from '../../core/steps/command.js'
 import type { Step } from '../../core/steps/step.js'
 
 /** Matches a user's or a server's ID, which is too short to be an HSM password. */
 const ID = /^\d{1,4}$/
-
-/** Matches how most users are named, such as `app_crypto` or `officer1`. */
-const USUAL_NAME = /^[a-z_]+\d?$/
 
 /** Returns the step with lockstep's form of a CMU command, or null if it can't translate it. */
 export function translateCmuCommand([name = '', ...args]: readonly string[]): Step | null {
@@ -43,22 +40,18 @@ function translateSyncUser([user = '', to = '']: readonly string[]): Step | null
 }
 
 /**
- * Translates a command that takes `TYPE NAME PASSWORD`, or `-hpswd` in place of the password. If an
- * argument is missing or misplaced, the second may be the password. So it's repeated only if it
- * looks like a name, and is followed by a password that doesn't.
+ * Translates a command that takes `TYPE NAME PASSWORD`. It doesn't repeat the name, which would be
+ * the password if an argument is missing or misplaced.
  */
 function translateWithPassword(
   command: 'users set-password' | 'users verify',
-  [type = '', name = '', password = '']: readonly string[],
+  [type = '']: readonly string[],
 ): Step | null {
   if (!/^(CU|CO|PCO)$/i.test(type)) return null
-  const hasPassword = /^([^-]|-hpswd$)/.test(password)
-  const isName = hasPassword && USUAL_NAME.test(name) && !USUAL_NAME.test(password)
-  const prefix = type.toUpperCase() === 'CU' ? '' : 'CO:'
   return {
-    instruction: isName
-      ? 'Use this command, which asks for the password:'
-      : "Put the user's name into this command, which asks for the password:",
-    command: new LockstepCommand(command, { user: prefix + (isName ? name : 'NAME') }),
+    instruction: "Put the user's name into this command, which asks for the password:",
+    command: new LockstepCommand(command, {
+      user: type.toUpperCase() === 'CU' ? 'NAME' : 'CO:NAME',
+    }),
   }
 }
