@@ -3,10 +3,10 @@
 # new simulator. Both are gone when that script exits. It must have set -e.
 # PACKAGE can name an installed package to run instead of this clone.
 package=$(realpath "${PACKAGE:-$(dirname "${BASH_SOURCE[0]}")/..}")
-folder=$(mktemp -d -t lockstep-sandbox.XXXXXX)
+folder=$(mktemp -d -p "$(realpath "${TMPDIR:-/tmp}")" lockstep-sandbox.XXXXXX)
 trap 'kill $(jobs -p) 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 
-mkdir "$folder/.bin"
+mkdir "$folder/.bin" "$folder/.tmp"
 ln -s "$package/bin/run.js" "$folder/.bin/lockstep"
 ln -s "$package/bin/lockstep-sim.js" "$folder/.bin/lockstep-sim"
 # The `node` of a version manager such as asdf would fail once HOME has changed.
@@ -23,13 +23,13 @@ read -r < "$folder/.ready" || wait $!
 # ~/.aws or ~/.kube either, and another shell doesn't find its startup files.
 for name in $(compgen -e); do
   case $name in
-    PATH | USER | LOGNAME | TMPDIR | TZ | LANG | LC_* | EDITOR | VISUAL) ;;
+    PATH | USER | LOGNAME | TZ | LANG | LC_* | EDITOR | VISUAL) ;;
     TERM | TERMINFO | COLORTERM | NO_COLOR | DISPLAY | WAYLAND_DISPLAY | XAUTHORITY) ;;
     *) export -n "${name?}" ;;
   esac
 done
 for name in $(compgen -A function); do export -nf "${name?}"; done
-export HOME=$folder
+export HOME=$folder TMPDIR=$folder/.tmp
 
 cd "$folder" || exit
 variables=$(lockstep-sim env --dir sim)

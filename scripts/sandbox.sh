@@ -7,7 +7,10 @@ if [[ $# -gt 1 || ${1:-} == -* ]]; then
   exit 2
 fi
 fleet=${1:-first-rotation}
-source "$(dirname "$0")/enter-sandbox.sh" "$fleet"
+scripts=$(realpath "$(dirname "$0")")
+# npm has moved to the clone's root, but a fleet's path starts where the user typed it.
+cd "${INIT_CWD:-.}"
+source "$scripts/enter-sandbox.sh" "$fleet"
 
 cat << END
 In this shell, AWS and its HSMs are simulated. To leave it, type "exit".

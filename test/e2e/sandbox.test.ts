@@ -49,7 +49,7 @@ test('Ctrl-C ends a command in the sandbox, and leaves the simulator running', a
 })
 
 test.each([
-  ['exit', 'exit\r'],
+  ['exit', 'mktemp; exit\r'],
   ['Ctrl-D', '\x04'],
   ['a hangup', 'kill -HUP $PPID $$\r'],
 ])('%s stops the simulator, and deletes the folder', async (_, keys) => {
@@ -65,8 +65,11 @@ test.each([
   expect(readdirSync(TMPDIR)).toEqual([])
 })
 
-test('the sandbox takes the relative path of a fleet file', async () => {
-  const options = { cwd: projectPath('fixtures'), stdin: 'lockstep-sim state --dir sim' }
+test("the sandbox finds a fleet's file from the folder in which npm was started", async () => {
+  const options = {
+    env: { INIT_CWD: projectPath('fixtures') },
+    stdin: 'lockstep-sim state --dir sim',
+  }
   const { stdout } = await spawnProgram(SANDBOX, ['fleets/two-hsms.yaml'], options).ended
   expect(stdout.match(/ hsm-/g)).toHaveLength(2)
 })
