@@ -54,7 +54,9 @@ async function checkAdminPassword(
   const init = family.command('init')
   const options = { label: "the admin's password", user, io, aws, scope, init }
   if (source.kind === 'prompt' || source.kind === 'command')
-    return { unchecked: `the admin's password comes from a ${source.kind} when it's needed` }
+    return {
+      unchecked: `the admin's password wasn't checked, since it comes from a ${source.kind}`,
+    }
   await readPassword(source, options)
   const isSecret = source.kind === 'secretsmanager'
   return `${isSecret ? parseSecretSource(source.value).id : "the admin's password"} can be read`

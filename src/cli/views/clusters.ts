@@ -71,7 +71,7 @@ function stepAfterSearch({ groups }: Discovery, knownIds: readonly string[]): St
   if (largest === undefined) return null
   const name = largest.clusters[0]?.nameTag ?? 'main'
   return {
-    instruction: 'To rotate the password of USER, write these clusters to lockstep.yaml:',
+    instruction: "To set up rotations, run this with an HSM user's name in place of USER:",
     command: new LockstepCommand('init', { ...flagsForClones(largest.clusters), user: 'USER' }, [
       name,
     ]),

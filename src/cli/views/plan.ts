@@ -163,7 +163,7 @@ function passwordFacts(plan: PlanSummary): (Fact | false)[] {
     typeof password === 'object' && [
       'Password',
       plan.kind === 'failback' && stages.length === 0
-        ? `lockstep tests the ${password.name} password with a login`
+        ? `lockstep tests the ${password.name} one, and sets it where a login fails`
         : joinText([`the ${password.name} one, from`, timeText(password.createdAt)]),
     ],
     password === 'generated' ? ['New password', `generated, and ${place}`] : ['Secret', secrets],
@@ -266,7 +266,7 @@ function describeManualStop(plan: PlanSummary): Message | null {
     kind === 'rotate' &&
       pause < 0 &&
       second !== undefined &&
-      `To stop one Region at a time, rotate a single family with --pause-before ${second[0]}.`,
+      `To stop one Region at a time, add --pause-before ${second[0]} (not with --all).`,
   )
 }
 

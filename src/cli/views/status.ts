@@ -188,7 +188,7 @@ export function describePasswordAge({
   dueAt,
 }: NonNullable<FamilyCheck['password']>): Text {
   const due = dueAt === null ? [] : [', and the next rotation is due ', timeText(dueAt)]
-  return joinText(['The password is from ', timeText(createdAt), ...due, '.'], '')
+  return joinText(['The password was stored ', timeText(createdAt), ...due, '.'], '')
 }
 
 /**
@@ -279,8 +279,14 @@ function describePause(region: string, code: string): Message {
 }
 
 /** Names a generation for people, by comparing it with the one that the family should have. */
-function generationLabel({ id, createdAt }: GenerationStatus, { desired }: Status): string {
+function generationLabel(
+  { id, createdAt }: GenerationStatus,
+  { desired, history }: Status,
+): string {
   if (desired === null || id === desired.id) return desired?.name ?? 'current'
   // Only a rollback leads away from a new password.
-  return desired.name === 'previous' && createdAt > desired.createdAt ? 'new' : 'previous'
+  if (desired.name !== 'previous') return 'previous'
+  // Times aren't enough, since a first rotation stores the previous password along with the new one.
+  const rolledBack = history.find(({ kind }) => kind === 'rotate')
+  return id === rolledBack?.generation || createdAt > desired.createdAt ? 'new' : 'previous'
 }

@@ -120,7 +120,10 @@ function renderFacts(plan: UserPlan, ...leadingFacts: Fact[]): Block[] {
       ...leadingFacts,
       ['Command', command],
       hasServerIds && ['Server IDs', `as in ${clientConfig}`],
-      !plan.hasSettings && ['Not checked', 'whether lockstep rotates this user (no lockstep.yaml)'],
+      !plan.hasSettings && [
+        'Not checked',
+        'whether a family has this user, since there is no lockstep.yaml',
+      ],
       accountFact(simulated, [account ?? 'not known']),
     ),
     warnings(overwrites && !plan.unlocks && NO_ROLLBACK, ...notes),

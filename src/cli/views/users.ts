@@ -101,7 +101,7 @@ export function renderVerification({
     target.region,
     formatHsmName(target.id, serverId),
     OUTCOMES[outcome],
-    failedLogins ? `${failedLogins} of about ${LOCKOUT_THRESHOLD}` : '',
+    failedLogins ? describeFailedLogins(failedLogins) : '',
   ])
   const name = userName(user)
   const count = `${acceptedLogins.length} of ${total} accepted the password`
@@ -244,4 +244,9 @@ function hsmNames(listings: Listings): string[] {
 /** Adds an HSM's server ID to its name, if it has one. */
 export function formatHsmName(hsmId: string, serverId: number | null = null): string {
   return serverId === null ? hsmId : `${hsmId} (server ${serverId})`
+}
+
+/** Says how many logins have failed, and how many lock the user, unless it's past that. */
+function describeFailedLogins(count: number): string {
+  return count > LOCKOUT_THRESHOLD ? String(count) : `${count} of about ${LOCKOUT_THRESHOLD}`
 }

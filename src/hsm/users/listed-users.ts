@@ -167,7 +167,10 @@ export function requireUserListed(
   throw new LockstepError(
     'USER_NOT_FOUND',
     `no cluster has the user ${formatUser(user)}`,
-    [...suggestSimilarUsers(user, first.users), `Check ${namedIn}.`].join(' '),
+    [
+      ...suggestSimilarUsers(user, first.users),
+      `Check ${namedIn}. "users list" shows the names.`,
+    ].join(' '),
   )
 }
 

@@ -17,7 +17,7 @@ import { renderHistory } from '../../../src/cli/views/history.js'
 import { renderPlan } from '../../../src/cli/views/plan.js'
 import { describeNotes } from '../../../src/cli/views/plan-notes.js'
 import { planHeadline, planQuestion } from '../../../src/cli/views/plan-wording.js'
-import { renderStatus } from '../../../src/cli/views/status.js'
+import { passwordCell, renderStatus } from '../../../src/cli/views/status.js'
 import { ERROR_CODES, exitCodeOf, LockstepError, Message } from '../../../src/core/errors/errors.js'
 import { ExternalCommand, LockstepCommand } from '../../../src/core/steps/command.js'
 import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
@@ -128,6 +128,16 @@ describe('screens', () => {
     await world.change('rotate')
     const status = await world.run(readStatus)
     expectScreen('status-alternate.txt', renderStatus([status], false, [status.family]))
+  })
+
+  test('a paused rollback of the first rotation shows which Regions still have the new password', async () => {
+    const world = new World({ hooks: true })
+    await world.change('rotate')
+    world.calls.at({ name: 'after-change', region: US }, 'deny', 'always')
+    await world.change('rollback')
+    const status = await world.run(readStatus)
+    const cells = status.regions.map((region) => String(passwordCell(region, status)))
+    expect(cells).toEqual(['previous', 'new', 'new'])
   })
 
   test('a plan on AWS names the account and the caller', async () => {
