@@ -52,7 +52,8 @@ export class HookOutput {
 /**
  * Returns the VT100 codes that print a line above the cursor's line, which moves down with the
  * cursor. If that line is empty, this looks like any other output. But it may have a question that a
- * hook has written to /dev/tty, which lockstep can't see, and half of the answer.
+ * hook has written to /dev/tty, which lockstep can't see, and half of the answer. If that
+ * question wraps, the line lands between its rows, since only the cursor's row moves down.
  * @param line must fit the terminal's width
  */
 export function insertAboveCursor(line: string): string {

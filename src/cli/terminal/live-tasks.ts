@@ -1,6 +1,6 @@
 // What a terminal's animated list says: the running step, the rest of its stage, and the later stages.
 
-import type { KeyEvent, Phase } from '../../core/io/io.js'
+import { type KeyEvent, PHASES, type Phase } from '../../core/io/io.js'
 import { shortenList } from '../../core/text/format.js'
 import { isTargetDone, type Progress, type StageEvent } from './progress.js'
 import {
@@ -29,11 +29,11 @@ export interface LiveTasks {
 
 /** Returns what is running, and what comes after it. One of several families has a single line. */
 export function liveTasksOf(progress: Progress): LiveTasks {
-  const { prefix, plan, stage, isChangePending, isUndoing } = progress
+  const { prefix, isOneOfSeveral, plan, stage, isChangePending, isUndoing } = progress
   const running = runningTitles(progress)
   if (running.length === 0)
-    return { running, waiting: prefix && plan && isChangePending ? [plan.family] : [] }
-  if (prefix) return { running: [prefix + running.join('. ')], waiting: [] }
+    return { running, waiting: isOneOfSeveral && plan && isChangePending ? [plan.family] : [] }
+  if (isOneOfSeveral) return { running: [prefix + running.join('. ')], waiting: [] }
   if (stage === null) return { running, waiting: [] }
   if (isUndoing) return { running, waiting: [], laterStages: [] }
   return { running, waiting: laterPhases(progress, stage), laterStages: laterStages(stage) }
@@ -53,14 +53,14 @@ function runningTitles(progress: Progress): string[] {
 
 /** Returns a row for each target that is being written, or else the title of the phase. */
 function titlesOfPhase(progress: Progress): string[] {
-  const { phase, targets, stage, prefix } = progress
+  const { phase, targets, stage, isOneOfSeveral } = progress
   const title = phaseTitle(progress)
-  if (phase === 'set' && progress.countsTargets) {
+  if (phase === 'set' && progress.summarizesTargets) {
     const done = distinctTargetIds(progress, targets.filter(isTargetDone)).length
     return [withDowntime(progress, `${title} (${done} of ${stage?.targetCount} done)`)]
   }
   const writes = targets.filter(({ type }) => type === 'write')
-  if (prefix || writes.length === 0) return [withDowntime(progress, title)]
+  if (isOneOfSeveral || writes.length === 0) return [withDowntime(progress, title)]
   return writes.map((write) => {
     const downtime = downtimeSoFar(progress, write.region)
     return targetRow(progress, write, downtime ? `down for ${downtime}` : '')
@@ -90,10 +90,9 @@ function laterPhases(progress: Progress, { regions, targetCount }: StageEvent): 
   const titles = { ...PHASE_TITLES, publish: `Publish the password to ${shortenList(secrets)}` }
   if (regions.every((region) => keepsRunning(progress, region)))
     titles['after-change'] = 'Restart applications'
-  const phases = Object.keys(PHASE_TITLES) as Phase[]
-  return phases
-    .slice(phases.indexOf(progress.phase) + 1)
-    .flatMap((phase) => (isExpected[phase] ? titles[phase] : []))
+  return PHASES.slice(PHASES.indexOf(progress.phase) + 1).flatMap((phase) =>
+    isExpected[phase] ? titles[phase] : [],
+  )
 }
 
 function laterStages(stage: StageEvent): string[] {

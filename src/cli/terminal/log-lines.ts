@@ -69,9 +69,9 @@ function describeTarget(progress: Progress, event: TargetEvent): string {
 }
 
 /** Returns an event's HSMs and its user. The user is left out if the plan changes no other. */
-function subjectOf({ plan }: Progress, event: TargetEvent): string {
+function subjectOf(progress: Progress, event: TargetEvent): string {
   const where = formatLocation(event)
-  return plan?.users.join() === event.user ? where : `${userName(event.user)} on ${where}`
+  return progress.isOnlyUser(event.user) ? where : `${userName(event.user)} on ${where}`
 }
 
 /** Picks each failure, the last key, and each tenth of the keys, at least ten keys apart. */

@@ -31,24 +31,24 @@ import {
 export function permanentLines(progress: Progress, event: RunEvent): Block[] {
   if (event.type !== 'stage-started') return belowHeading(progress, linesOfEvent(progress, event))
   const [title = ''] = stageTitles(event)
-  return progress.prefix ? [] : ['', new Headline(null, title)]
+  return progress.isOneOfSeveral ? [] : ['', new Headline(null, title)]
 }
 
 /** Indents lines if they stand below the heading of a stage. */
-export function belowHeading({ stage, prefix }: Progress, lines: Block[]): Block[] {
-  return stage && !prefix ? indented(lines) : lines
+export function belowHeading({ stage, isOneOfSeveral }: Progress, lines: Block[]): Block[] {
+  return stage && !isOneOfSeveral ? indented(lines) : lines
 }
 
 /** Returns the line for a hook that has been silent for a while, indented like its output. */
 export function silentHookLine(progress: Progress): Block {
-  const { prefix } = progress
-  const text = prefix + describeSilentHook(progress, prefix === '')
-  return new Hanging(prefix ? '  ' : '    ', paint('detail', text))
+  const { prefix, isOneOfSeveral } = progress
+  const text = prefix + describeSilentHook(progress, !isOneOfSeveral)
+  return new Hanging(isOneOfSeveral ? '  ' : '    ', paint('detail', text))
 }
 
 function linesOfEvent(progress: Progress, event: RunEvent): Block[] {
   if ('hsmIds' in event) {
-    const isListed = isTargetDone(event) && !progress.countsTargets
+    const isListed = isTargetDone(event) && !progress.summarizesTargets
     return isListed ? [targetLine(progress, progress.withCommands(event))] : []
   }
   switch (event.type) {
@@ -79,19 +79,19 @@ function linesOfEvent(progress: Progress, event: RunEvent): Block[] {
 
 /** Says what the phase has done. One of several families leaves out the minor phases. */
 function describeSuccess(progress: Progress): string[] {
-  const { prefix, publishedSecrets } = progress
+  const { isOneOfSeveral, publishedSecrets } = progress
   switch (progress.phase) {
     case 'prepare':
-      return prefix ? [] : ['Checked the current passwords']
+      return isOneOfSeveral ? [] : ['Checked the current passwords']
     case 'before-change':
     case 'after-change':
       return [describeEndedHook(progress)]
     case 'set':
       if (progress.isUndoing)
         return [`Restored ${restoredPassword(progress)}${regionSuffix(progress)}`]
-      return progress.countsTargets ? countByCommand(progress) : []
+      return progress.summarizesTargets ? countByCommand(progress) : []
     case 'publish':
-      if (prefix || publishedSecrets.size === 0) return []
+      if (isOneOfSeveral || publishedSecrets.size === 0) return []
       return [`Published the password to ${shortenList([...publishedSecrets])}`]
     case 'login-again':
       return describeWorkingRegions(progress)
@@ -128,7 +128,7 @@ function linesOfFailure(progress: Progress, isCanceled: boolean): Block[] {
   // Nothing else happens before the error of `prepare` is shown.
   if (progress.phase === 'prepare') return []
   const unlisted = progress.targets.filter(
-    (target) => progress.countsTargets || !isTargetDone(target),
+    (target) => progress.summarizesTargets || !isTargetDone(target),
   )
   return [
     ...unlisted.map((target) => targetLine(progress, target)),

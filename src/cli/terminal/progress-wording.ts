@@ -9,7 +9,7 @@ import { formatLocation } from '../../hsm/api/target.js'
 import type { Verdict } from '../render/style.js'
 import type { Progress, RunningWait, StageEvent, TargetEvent, TargetProgress } from './progress.js'
 
-/** The title of each phase, in the order in which they run. */
+/** The title of each phase. */
 export const PHASE_TITLES: Record<Phase, string> = {
   prepare: 'Check the current passwords',
   'before-change': 'Stop applications',
@@ -55,9 +55,9 @@ export function restoredPassword({ plan }: Progress): string {
 }
 
 /** Returns words such as " in eu-west-1" for the current phase, unless its stage's title says it. */
-export function regionSuffix({ prefix, stage, hookRegion }: Progress): string {
+export function regionSuffix({ isOneOfSeveral, stage, hookRegion }: Progress): string {
   if (stage === null) return ''
-  if (prefix) return ` in ${hookRegion ?? formatList(stage.regions)}`
+  if (isOneOfSeveral) return ` in ${hookRegion ?? formatList(stage.regions)}`
   return hookRegion && stage.regions.length > 1 ? ` in ${hookRegion}` : ''
 }
 
@@ -130,11 +130,11 @@ export function describeWorkingRegions({ targets, downtimes, plan }: Progress): 
  * has the Region and the user only if they could be others.
  */
 export function targetRow(progress: Progress, target: TargetProgress, result: string): string {
-  const { plan, stage, prefix, phase } = progress
+  const { plan, stage, isOneOfSeveral, phase } = progress
   const cells = [plan ? targetIdOf(progress, target) : formatLocation(target)]
-  if (stage && (prefix || stage.regions.length > 1))
+  if (stage && (isOneOfSeveral || stage.regions.length > 1))
     cells.push(padToWidest(target.region, stage.regions))
-  if (plan && plan.users.join() !== target.user)
+  if (plan && !progress.isOnlyUser(target.user))
     cells.push(padToWidest(userName(target.user), plan.users.map(userName)))
   if (phase === 'set') cells.push((target.commands.join(', ') || 'no change').padEnd(COMMAND_WIDTH))
   return [...cells, result].join('  ').trimEnd()

@@ -59,13 +59,18 @@ export class Progress {
    */
   constructor(readonly prefix = '') {}
 
+  /** Whether other families run at the same time, and share the screen. */
+  get isOneOfSeveral(): boolean {
+    return this.prefix !== ''
+  }
+
   /** Whether a hook is running. An animation would then erase the hook's prompt for a password. */
   get isInHook(): boolean {
     return this.isInPhase && this.hookRegion !== undefined
   }
 
   /** Whether a terminal counts the stage's targets, instead of giving each a line. */
-  get countsTargets(): boolean {
+  get summarizesTargets(): boolean {
     return (this.stage?.targetCount ?? 0) > MAX_LISTED_TARGETS && !this.isUndoing
   }
 
@@ -77,6 +82,11 @@ export class Progress {
   /** Returns an event together with the commands that the phase has sent for its user and target. */
   withCommands(event: TargetEvent): TargetProgress {
     return { ...event, commands: this.#targets.get(keyOf(event))?.commands ?? [] }
+  }
+
+  /** Tells whether the plan changes this user and no other, so that a line needn't name it. */
+  isOnlyUser(user: string): boolean {
+    return this.plan?.users.length === 1 && this.plan.users[0] === user
   }
 
   /** Records the plan that was confirmed. */

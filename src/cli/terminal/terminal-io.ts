@@ -39,16 +39,21 @@ interface TerminalOptions {
   readonly globalFlags: GlobalFlags
 }
 
+/** What is shown of one family's run: its progress, and the output of its hooks. */
+interface RunDisplay {
+  readonly progress: Progress
+  readonly hook: HookOutput
+}
+
 /**
  * The `Io` of the CLI, which prints events and asks questions on stderr. Text and questions
  * go through one queue, so that they don't mix with each other or with the animated task list.
  */
 export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   #options: TerminalOptions = { verbose: false, isJob: false, globalFlags: NO_GLOBAL_FLAGS }
-  readonly #progress = new Progress()
-  /** The progress of each family, if several run at the same time. */
-  readonly #progressByFamily = new Map<string, Progress>()
-  readonly #hookOutput = new HookOutput('    | ')
+  readonly #display: RunDisplay = { progress: new Progress(), hook: new HookOutput('    | ') }
+  /** The display of each family, if several run at the same time. */
+  readonly #displayByFamily = new Map<string, RunDisplay>()
   /**
    * The hook whose last line hasn't ended, and whether the cursor has gone back to that line's
    * start.
@@ -94,7 +99,11 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   }
 
   get #allProgress(): Progress[] {
-    return [this.#progress, ...this.#progressByFamily.values()]
+    return [this.#display, ...this.#displayByFamily.values()].map(({ progress }) => progress)
+  }
+
+  #displayOf(family = ''): RunDisplay {
+    return this.#displayByFamily.get(family) ?? this.#display
   }
 
   /** Whether progress is shown as an animated task list instead of log lines. */
@@ -117,27 +126,25 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
 
   /** Lets the progress show what a confirmed plan has yet to do. */
   expectChange(plan: PlanSummary): void {
-    const progress = this.#progressByFamily.get(plan.family) ?? this.#progress
-    progress.expectChange(plan)
-    if (this.#isAnimated) this.note()
+    this.#displayOf(plan.family).progress.expectChange(plan)
+    if (this.#isAnimated) this.#redraw()
   }
 
   /** Animates a line for work that may change something, in place of the previous one. */
   showTask(title: string): void {
-    this.#progress.hasBegun = true
-    this.#progress.task = title
-    this.note()
+    this.#display.progress.hasBegun = true
+    this.#display.progress.task = title
+    this.#redraw()
   }
 
   /**
    * Emits an event to the listeners, and shows it as progress or as a warning.
    * @param family set for one of several families
-   * @param hook the output of that family's hooks
    */
-  report(rawEvent: RunEvent, family?: string, hook = this.#hookOutput): void {
+  report(rawEvent: RunEvent, family?: string): void {
     const event = withMessage(rawEvent)
     this.emit('event', family ? { family, ...event } : event)
-    const progress = this.#progressByFamily.get(family ?? '') ?? this.#progress
+    const { progress, hook } = this.#displayOf(family)
     const outline = this.#outlineOfList()
     progress.apply(event)
     if (event.type === 'wait-started' && !this.#isLive) this.#remindOfWaits()
@@ -145,7 +152,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
     else hook.stopWatching()
     this.#printEvent(progress, event)
     // The list would flicker if every event replaced it.
-    if (this.#outlineOfList() !== outline) this.note()
+    if (this.#outlineOfList() !== outline) this.#redraw()
   }
 
   #printEvent(progress: Progress, event: RunEvent): void {
@@ -172,15 +179,17 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
    * task list, and adds the family's name to its other lines and its events.
    */
   forFamily(family: string): Io {
-    this.#progressByFamily.set(family, new Progress(`${family}: `))
-    const hookOutput = new HookOutput(`  ${printable(family)} | `)
+    this.#displayByFamily.set(family, {
+      progress: new Progress(`${family}: `),
+      hook: new HookOutput(`  ${printable(family)} | `),
+    })
     return {
       signal: this.signal,
       rerun: this.rerun,
       flush: () => this.flush(),
-      showHookOutput: (chunk) => this.showHookOutput(chunk, hookOutput),
+      showHookOutput: (chunk) => this.showHookOutput(chunk, family),
       askSecret: (question, options) => this.askSecret(question, options),
-      report: (event) => this.report(event, family, hookOutput),
+      report: (event) => this.report(event, family),
     }
   }
 
@@ -192,8 +201,10 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
 
   /**
    * Prints a chunk of a hook's output. If another hook has left a line open, it ends that first.
+   * @param family set for one of several families
    */
-  showHookOutput(chunk: Uint8Array | string, hook = this.#hookOutput): void {
+  showHookOutput(chunk: Uint8Array | string, family?: string): void {
+    const { hook } = this.#displayOf(family)
     if (this.#openLine?.hook !== hook) this.#endOpenLine()
     const text = hook.format(chunk, this.#openLine?.isAtStart === false)
     if (text === '') return
@@ -241,7 +252,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
     this.#endPleaseWait()
     clearInterval(this.#reminder)
     for (const progress of this.#allProgress) progress.stop()
-    if (this.#isLive) this.note()
+    if (this.#isLive) this.#redraw()
     await this.#queue
   }
 
@@ -279,6 +290,11 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
     } else this.note(line)
   }
 
+  /** Draws the task list again, or removes it if nothing runs. */
+  #redraw(): void {
+    this.write(process.stderr, '')
+  }
+
   #endOpenLine(): void {
     if (this.#openLine) void this.#enqueue(async () => process.stderr.write('\n'))
     this.#openLine = null
@@ -301,7 +317,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   }
 
   #tasks(): LiveTasks {
-    if (this.#progressByFamily.size === 0) return liveTasksOf(this.#progress)
+    if (this.#displayByFamily.size === 0) return liveTasksOf(this.#display.progress)
     const taskLists = this.#allProgress.map(liveTasksOf)
     return {
       running: taskLists.flatMap(({ running }) => running),

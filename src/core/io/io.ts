@@ -93,14 +93,18 @@ export async function confirmInteractively(io: Io, question: string): Promise<bo
  * The phases of a password change, in order. `prepare` runs once. Each stage then runs those of the
  * other phases that it needs.
  */
-export type Phase =
-  | 'prepare'
-  | 'before-change'
-  | 'set'
-  | 'publish'
-  | 'after-change'
-  | 'login-again'
-  | 'bake'
+export type Phase = (typeof PHASES)[number]
+
+/** The phases, in the order in which they run. */
+export const PHASES = [
+  'prepare',
+  'before-change',
+  'set',
+  'publish',
+  'after-change',
+  'login-again',
+  'bake',
+] as const
 
 /** A phase that starts or ends. A hook runs once for each Region, so its phase has a `region`. */
 export interface PhaseScope {

@@ -7,6 +7,7 @@ import {
   Message,
   throwIfInterrupted,
 } from '../../core/errors/errors.js'
+import { inPhase } from '../../core/io/in-phase.js'
 import { formatDuration } from '../../core/text/format.js'
 import { HookFailure } from '../../family/context/hooks.js'
 import { isStopped, owesAfterChange } from '../../family/regions/condition.js'
@@ -24,7 +25,7 @@ import { shareKeysAgain } from './keys.js'
 import { publish } from './publish.js'
 import { RETRY_LIMIT_MS } from './retries.js'
 import { prepareRejoinStart } from './returning-regions.js'
-import { inEachRegion, inPhase, isBeingChanged, type StageRun } from './run.js'
+import { inEachRegion, isBeingChanged, type StageRun } from './run.js'
 import { recordRestart } from './state-writes.js'
 
 /** How much later than its hook lockstep may get a signal that was sent to both. */
@@ -201,7 +202,7 @@ async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promi
     // Signing in for the hook may need AWS.
     await retries.withBackoff(region, async (isRetry) => {
       if (isRetry) await leases.confirm([region])
-      await inPhase(stage, { phase: name, region }, () => family.hooks.run(name, scope))
+      await inPhase(family.io, { phase: name, region }, () => family.hooks.run(name, scope))
     })
   } catch (error) {
     // If a signal has ended the hook, the caller must learn of that signal.

@@ -6,6 +6,7 @@ import {
   throwIfInterrupted,
 } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
+import { inPhase } from '../../core/io/in-phase.js'
 import { typedCredentials } from '../../family/context/given-passwords.js'
 import { LoginGuard } from '../../family/logins/login-guard.js'
 import type { ObservationsByRegion } from '../../family/regions/condition.js'
@@ -43,14 +44,7 @@ import { checkKeysOfCreatedUsers, setInactiveUsers, shareKeys } from './keys.js'
 import { Leases } from './leases.js'
 import { Retries } from './retries.js'
 import { finishRejoin } from './returning-regions.js'
-import {
-  beginStage,
-  initialProgress,
-  inPhase,
-  isBeingChanged,
-  type Run,
-  type StageRun,
-} from './run.js'
+import { beginStage, initialProgress, isBeingChanged, type Run, type StageRun } from './run.js'
 import { clustersOf, reconnect, refreshClusters, setPasswords } from './set-passwords.js'
 import {
   recordBegin,
@@ -86,7 +80,7 @@ export async function converge(
   const retries = new Retries(plan.family)
   const leases = new Leases(plan.family, plan.sessions.client.responseTimeoutMs, retries)
   try {
-    const run = await inPhase(plan, { phase: 'prepare' }, () =>
+    const run = await inPhase(plan.family.io, { phase: 'prepare' }, () =>
       prepare(plan, givenPasswords, leases, retries),
     )
     const pauseError = (await catchExpected(runStages(run))) ?? null

@@ -10,13 +10,14 @@ import {
   settleAll,
 } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
+import { inPhase } from '../../core/io/in-phase.js'
 import { waitFor } from '../../core/io/wait.js'
 import type { ObservationsByRegion, RegionObservation } from '../../family/regions/condition.js'
 import { isAboutKeys } from '../../family/results/findings.js'
 import { HsmFailure } from '../../hsm/api/hsm-client.js'
 import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
-import { inPhase, type Run, type StageRun } from './run.js'
+import type { Run, StageRun } from './run.js'
 import { listActiveClusters } from './set-passwords.js'
 
 const BAKE_LOGIN_EVERY_MS = 60_000
@@ -82,7 +83,7 @@ export function bake(stage: StageRun, limitMs: number): Promise<void> {
     return false
   }
 
-  return inPhase(stage, { phase: 'bake' }, async () => {
+  return inPhase(stage.family.io, { phase: 'bake' }, async () => {
     // No admin should stay logged in for that long.
     await sessions.close()
     const what = 'the bake time to end'

@@ -10,6 +10,7 @@ import {
   Quotation,
   settleAll,
 } from '../../core/errors/errors.js'
+import { inPhase } from '../../core/io/in-phase.js'
 import { formatCluster } from '../../core/model/cluster.js'
 import type { Credential } from '../../core/model/password.js'
 import { formatList, pluralize } from '../../core/text/format.js'
@@ -32,7 +33,7 @@ import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { rulesOf } from '../model/change-rules.js'
 import type { InactiveUser } from '../plan/inactive-user.js'
 import type { RegionGoal } from './goal.js'
-import { inPhase, isBeingChanged, type Run, type StageRun } from './run.js'
+import { isBeingChanged, type Run, type StageRun } from './run.js'
 import { clustersOf, listActiveClusters, reconnect } from './set-passwords.js'
 import { recordInactive } from './state-writes.js'
 
@@ -66,7 +67,7 @@ async function setInactiveUser(
       "Another cluster refuses the password that lockstep has for this user, so lockstep didn't set it.",
     )
   const set = () => stage.writer.setInactiveUser(cluster, credential)
-  const error = await catchExpected(inPhase(stage, { phase: 'set' }, set))
+  const error = await catchExpected(inPhase(stage.family.io, { phase: 'set' }, set))
   if (error === undefined) return recordInactive(stage, goal, inactiveUser)
   if (hasCode(error, 'IN_USE', 'INTERRUPTED')) throw error
   noteNotSet(...error.text.lines)

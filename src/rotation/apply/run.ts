@@ -1,5 +1,6 @@
 import { catchExpected, type LockstepError, settleAll } from '../../core/errors/errors.js'
 import type { ClusterId, RegionName } from '../../core/ids.js'
+import { inPhase } from '../../core/io/in-phase.js'
 import type { PhaseScope } from '../../core/io/io.js'
 import type { LoginGuard } from '../../family/logins/login-guard.js'
 import { owesAfterChange } from '../../family/regions/condition.js'
@@ -103,28 +104,6 @@ export function beginStage(run: Run, goals: readonly RegionGoal[], writer = run.
   return stage
 }
 
-/** Runs `work`, and reports its start and its end or failure as the events of a phase. */
-export async function inPhase<T>(
-  { family }: Pick<Run, 'family'>,
-  scope: PhaseScope,
-  work: () => Promise<T>,
-): Promise<T> {
-  family.io.report({ type: 'phase-started', ...scope })
-  const { wasInterrupted } = family.io
-  const result = await work().catch((error) => {
-    // Ctrl-C ends a hook even while the run holds that signal back.
-    const isCanceled = family.io.signal.aborted || family.io.wasInterrupted !== wasInterrupted
-    family.io.report({
-      type: 'phase-failed',
-      isCanceled,
-      ...scope,
-    })
-    throw error
-  })
-  family.io.report({ type: 'phase-ended', ...scope })
-  return result
-}
-
 /**
  * Does a phase in these Regions in parallel, except in those that have dropped out of the stage. An
  * error makes only its own Region drop out, so that it can't keep another Region stopped.
@@ -145,7 +124,7 @@ export async function inEachRegion(
   }
   const workOnAll = () => settleAll(remaining.map(workOn))
   if (remaining.length > 0)
-    await catchExpected(scope ? inPhase(stage, scope, workOnAll) : workOnAll())
+    await catchExpected(scope ? inPhase(stage.family.io, scope, workOnAll) : workOnAll())
 }
 
 /**

@@ -1,4 +1,5 @@
 import { catchExpected, LockstepError, settleAll } from '../../core/errors/errors.js'
+import { inPhase } from '../../core/io/in-phase.js'
 import { requireDistinctAddresses } from '../../core/model/cluster.js'
 import { relistClusters } from '../../family/regions/region.js'
 import {
@@ -12,7 +13,7 @@ import { affectsApplications } from '../model/change-rules.js'
 import { regionNames } from '../plan/stages.js'
 import { type RegionGoal, wasStopped } from './goal.js'
 import { RETRY_LIMIT_MS, SHORT_RETRY_LIMIT_MS } from './retries.js'
-import { inPhase, type Run, type StageRun } from './run.js'
+import type { Run, StageRun } from './run.js'
 
 /** Asks AWS again which HSMs a stage has, and returns the clusters on which to set the password. */
 type Relist = (stage: StageRun) => Promise<readonly ActiveClusterWithState[]>
@@ -28,7 +29,7 @@ export function setPasswords(
   relist: Relist = refreshClusters,
 ): Promise<void> {
   const { family, leases, kind } = stage
-  return inPhase(stage, { phase: 'set' }, async () => {
+  return inPhase(family.io, { phase: 'set' }, async () => {
     const failure = await catchExpected(setUntilVerified(stage, clusters, relist))
     if (failure === undefined) return
     const isUrgent = affectsApplications(kind) && !family.io.signal.aborted
