@@ -3,9 +3,9 @@
 
 import { groupBy } from '../../core/collections.js'
 import type { Message } from '../../core/errors/errors.js'
-import type { RunEvent } from '../../core/io/io.js'
+import type { KeyEvent, RunEvent } from '../../core/io/io.js'
 import { userName } from '../../core/model/hsm-user.js'
-import { shortenList } from '../../core/text/format.js'
+import { pluralize, shortenList } from '../../core/text/format.js'
 import { formatTargetCount } from '../../hsm/api/target.js'
 import type { Block } from '../render/blocks.js'
 import { Hanging, Headline, indented, Marked, problem } from '../render/blocks.js'
@@ -14,7 +14,6 @@ import { isTargetDone, type Progress, type TargetEvent, type TargetProgress } fr
 import {
   describeEndedHook,
   describeFailedPhase,
-  describeKeyEvent,
   describeNewHsm,
   describeSilentHook,
   describeWorkingRegions,
@@ -69,9 +68,7 @@ function linesOfEvent(progress: Progress, event: RunEvent): Block[] {
       // Keys that were copied are counted on the last screen, but those that a stage shares aren't.
       if (!progress.stage || event.command !== 'key share' || event.position < event.total)
         return []
-      return [
-        markedLine(progress, event.succeeded ? 'ok' : 'failed', describeKeyEvent(event, false)),
-      ]
+      return [sharedKeysLine(progress, event)]
     default:
       return []
   }
@@ -141,6 +138,13 @@ function linesOfUndo(progress: Progress, cause: Message): Block[] {
   const title = markedLine(progress, 'warning', 'Undoing this stage')
   // A failover goes on after an undo, so its last screen doesn't have this error.
   return plan?.kind === 'failover' ? [problem('failed', cause.withPrefix(prefix)), title] : [title]
+}
+
+function sharedKeysLine(progress: Progress, { clusterId, region, total }: KeyEvent): Block {
+  const shared = progress.succeededKeys.get(clusterId)
+  const keys = `${pluralize(total, 'key')} on ${clusterId} (${region})`
+  if (shared === total) return markedLine(progress, 'ok', `Shared ${keys}`)
+  return markedLine(progress, 'failed', `Shared ${shared} of ${keys}`)
 }
 
 function targetLine(progress: Progress, target: TargetProgress): Block {

@@ -52,6 +52,8 @@ export class Progress {
   readonly waits = new Map<string, RunningWait>()
   /** The last event of each cluster whose keys are being copied or shared. */
   readonly keys = new Map<string, KeyEvent>()
+  /** For how many keys of each cluster's latest batch the command has succeeded. */
+  readonly succeededKeys = new Map<string, number>()
 
   /**
    * Creates the progress of a run that hasn't begun.
@@ -132,8 +134,7 @@ export class Progress {
         this.waits.delete(event.what)
         break
       case 'key':
-        if (event.position < event.total) this.keys.set(event.clusterId, event)
-        else this.keys.delete(event.clusterId)
+        this.#updateKeys(event)
     }
   }
 
@@ -170,6 +171,14 @@ export class Progress {
     // A hook that has failed may not have stopped anything.
     if (phase === 'before-change' && !hasSucceeded) this.downtimes.delete(region)
     if (phase === 'after-change' && hasSucceeded) downtime.to = Date.now()
+  }
+
+  #updateKeys(event: KeyEvent): void {
+    const { clusterId, position, total, succeeded } = event
+    const before = position === 1 ? 0 : (this.succeededKeys.get(clusterId) ?? 0)
+    this.succeededKeys.set(clusterId, succeeded ? before + 1 : before)
+    if (position < total) this.keys.set(clusterId, event)
+    else this.keys.delete(clusterId)
   }
 
   #updateTarget(event: TargetEvent): void {
