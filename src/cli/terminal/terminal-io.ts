@@ -141,9 +141,9 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
    * Emits an event to the listeners, and shows it as progress or as a warning.
    * @param family set for one of several families
    */
-  report(rawEvent: RunEvent, family?: string): void {
-    const event = withMessage(rawEvent)
-    this.emit('event', family ? { family, ...event } : event)
+  report(event: RunEvent, family?: string): void {
+    const emitted = forListeners(event)
+    this.emit('event', family ? { family, ...emitted } : emitted)
     const { progress, hook } = this.#displayOf(family)
     const outline = this.#outlineOfList()
     progress.apply(event)
@@ -158,9 +158,8 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   #printEvent(progress: Progress, event: RunEvent): void {
     const { prefix } = progress
     if (event.type === 'warning') {
-      const lines = [
-        problem('warning', Message.from(event.message).withPrefix(prefix), event.remedy),
-      ]
+      const message = this.#isLive ? (event.shortMessage ?? event.message) : event.message
+      const lines = [problem('warning', Message.from(message).withPrefix(prefix), event.remedy)]
       this.note(...(this.#isLive ? belowHeading(progress, lines) : lines))
     } else if (event.type === 'signatures-needed')
       this.note(...event.message.withPrefix(prefix).lines, ...event.commands)
@@ -348,9 +347,10 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   }
 }
 
-/** Makes a warning's string a `Message`, so that no listener gets a password or a line break. */
-function withMessage(event: RunEvent): RunEvent {
-  return event.type === 'warning' ? { ...event, message: Message.from(event.message) } : event
+/** Leaves a warning only its full text, as a `Message`, which has no password or line break. */
+function forListeners(event: RunEvent): RunEvent {
+  if (event.type !== 'warning') return event
+  return { ...event, message: Message.from(event.message), shortMessage: undefined }
 }
 
 /** Returns a line of a log, which begins with the time. */

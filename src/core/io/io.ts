@@ -207,4 +207,10 @@ export type RunEvent =
       readonly message: Message
       readonly commands: readonly LockstepCommand[]
     }
-  | { readonly type: 'warning'; readonly message: string | Message; readonly remedy?: Step }
+  | {
+      readonly type: 'warning'
+      readonly message: string | Message
+      readonly remedy?: Step
+      /** Replaces `message` below a terminal's progress, which has shown the failure already. */
+      readonly shortMessage?: string | undefined
+    }

@@ -79,14 +79,14 @@ export class Retries {
    */
   async pauseAfter({ code, text }: LockstepError, pauseMs: number): Promise<void> {
     const { clock, io } = this.family
-    // The progress has just shown that a hook has failed, below the hook's own output.
-    const cause = code === 'HOOK_FAILED' ? '' : `${text.headline}. `
+    const nextTry = `lockstep tries again in ${formatDuration(pauseMs)}.`
     const message = new Message(
-      `${cause}lockstep tries again in ${formatDuration(pauseMs)}.`,
+      `${text.headline}. ${nextTry}`,
       code === 'AWS_UNREACHABLE' &&
         "If the Region is lost, don't wait: fail over from another terminal.",
     )
-    io.report({ type: 'warning', message })
+    const shortMessage = code === 'HOOK_FAILED' ? nextTry : undefined
+    io.report({ type: 'warning', message, shortMessage })
     await clock.wait(pauseMs, io.signal)
     throwIfInterrupted(io.signal)
   }
