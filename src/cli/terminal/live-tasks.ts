@@ -2,7 +2,7 @@
 
 import { type KeyEvent, PHASES, type Phase } from '../../core/io/io.js'
 import { shortenList } from '../../core/text/format.js'
-import { isTargetDone, type Progress, type StageEvent } from './progress.js'
+import { isTargetDone, isTargetUnverified, type Progress, type StageEvent } from './progress.js'
 import {
   describeRunningWait,
   distinctTargetIds,
@@ -59,7 +59,7 @@ function titlesOfPhase(progress: Progress): string[] {
     const done = distinctTargetIds(progress, targets.filter(isTargetDone)).length
     return [withDowntime(progress, `${title} (${done} of ${stage?.targetCount} done)`)]
   }
-  const writes = targets.filter(({ type }) => type === 'write')
+  const writes = targets.filter(isTargetUnverified)
   if (isOneOfSeveral || writes.length === 0) return [withDowntime(progress, title)]
   return writes.map((write) => {
     const downtime = downtimeSoFar(progress, write.region)

@@ -3,7 +3,7 @@
 import type { KeyEvent, RunEvent } from '../../core/io/io.js'
 import { userName } from '../../core/model/hsm-user.js'
 import { formatLocation } from '../../hsm/api/target.js'
-import type { Progress, TargetEvent } from './progress.js'
+import { isTargetUnverified, type Progress, type TargetEvent } from './progress.js'
 import {
   describeEndedHook,
   describeFailedPhase,
@@ -38,7 +38,7 @@ export function logLines(progress: Progress, event: RunEvent, verbose: boolean):
     case 'phase-failed':
       return [
         ...progress.targets
-          .filter(({ type }) => type === 'write')
+          .filter(isTargetUnverified)
           .map((write) => describeTarget(progress, write)),
         describeFailedPhase(progress, event.isCanceled),
       ]
@@ -60,6 +60,8 @@ function linesOfTarget(progress: Progress, event: TargetEvent, verbose: boolean)
     return verbose ? [`${formatLocation(event)}: logged in as ${userName(event.user)}`] : []
   if (event.type === 'write')
     return verbose ? [`${subjectOf(progress, event)}: ${event.command}, sent`] : []
+  // Such a write is often repeated. If the phase fails, that event lists it.
+  if (event.type === 'write-failed' && !verbose) return []
   return progress.isInPhase || verbose ? [describeTarget(progress, event)] : []
 }
 

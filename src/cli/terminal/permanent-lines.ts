@@ -84,8 +84,6 @@ function describeSuccess(progress: Progress): string[] {
     case 'after-change':
       return [describeEndedHook(progress)]
     case 'set':
-      if (progress.isUndoing)
-        return [`Restored ${restoredPassword(progress)}${regionSuffix(progress)}`]
       return progress.summarizesTargets ? countByCommand(progress) : []
     case 'publish':
       if (isOneOfSeveral || publishedSecrets.size === 0) return []
@@ -148,8 +146,14 @@ function sharedKeysLine(progress: Progress, { clusterId, region, total }: KeyEve
 }
 
 function targetLine(progress: Progress, target: TargetProgress): Block {
-  const { tone, text } = TARGET_RESULTS[target.type]
-  return markedLine(progress, tone, targetRow(progress, target, text))
+  const row = targetRow(progress, target, describeTargetResult(progress, target))
+  return markedLine(progress, TARGET_RESULTS[target.type].tone, row)
+}
+
+/** Returns the end of a target's row. In an undo, it says with which password a login succeeded. */
+function describeTargetResult(progress: Progress, { type }: TargetEvent): string {
+  if (type !== 'verified' && type !== 'accepted') return TARGET_RESULTS[type].text
+  return progress.isUndoing ? `accepts ${restoredPassword(progress)}` : TARGET_RESULTS.verified.text
 }
 
 function nameOrCount(progress: Progress, events: readonly TargetEvent[]): string {

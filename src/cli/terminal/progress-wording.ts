@@ -22,7 +22,8 @@ export const PHASE_TITLES: Record<Phase, string> = {
 
 /** What the last event about a user on a target means. */
 export const TARGET_RESULTS: Record<TargetEvent['type'], Verdict> = {
-  write: { tone: 'unknown', text: 'not confirmed' },
+  write: { tone: 'failed', text: 'not confirmed' },
+  'write-failed': { tone: 'failed', text: 'failed, password not known' },
   copied: { tone: 'ok', text: 'success reported' },
   verified: { tone: 'ok', text: 'login verified' },
   accepted: { tone: 'ok', text: 'not confirmed, but login verified' },
@@ -136,7 +137,9 @@ export function targetRow(progress: Progress, target: TargetProgress, result: st
     cells.push(padToWidest(target.region, stage.regions))
   if (plan && !progress.isOnlyUser(target.user))
     cells.push(padToWidest(userName(target.user), plan.users.map(userName)))
-  if (phase === 'set') cells.push((target.commands.join(', ') || 'no change').padEnd(COMMAND_WIDTH))
+  // If the password works although the write has failed, the tick is only for the login.
+  if (phase === 'set' && target.type !== 'accepted')
+    cells.push((target.commands.join(', ') || 'no change').padEnd(COMMAND_WIDTH))
   return [...cells, result].join('  ').trimEnd()
 }
 

@@ -183,11 +183,14 @@ export class Progress {
 
   #updateTarget(event: TargetEvent): void {
     if (event.type === 'logged-in' && this.phase !== 'login-again') return
-    let { commands } = this.withCommands(event)
-    // Only a command's last try counts. For a missing user, `changePswd` fails at first, and is
-    // sent again after `syncUser`.
-    if (event.type === 'write')
+    const previous = this.#targets.get(keyOf(event))
+    let commands = previous?.commands ?? []
+    if (event.type === 'write') {
+      // A command replaces one that didn't work, or both would share the row's tick.
+      if (previous?.type === 'write-failed' || previous?.type === 'refused')
+        commands = commands.slice(0, -1)
       commands = [...commands.filter((command) => command !== event.command), event.command]
+    }
     this.#targets.set(keyOf(event), { ...event, commands })
   }
 }
@@ -195,6 +198,11 @@ export class Progress {
 /** Tells whether an event says that a target has got its user or its password. */
 export function isTargetDone({ type }: TargetEvent): boolean {
   return type === 'verified' || type === 'accepted' || type === 'copied'
+}
+
+/** Tells whether an event leaves a target with a write that no login has followed yet. */
+export function isTargetUnverified({ type }: TargetEvent): boolean {
+  return type === 'write' || type === 'write-failed'
 }
 
 function keyOf({ user, hsmIds }: UserOnHsms): string {

@@ -164,6 +164,8 @@ export type RunEvent =
   | ({ readonly type: 'phase-failed'; readonly isCanceled: boolean } & PhaseScope)
   /** The utility's command, such as `syncUser 6 1`, is being sent. */
   | ({ readonly type: 'write'; readonly command: string } & UserOnHsms)
+  /** In a family's change, that command has failed or got no answer. It may still have had an effect. */
+  | ({ readonly type: 'write-failed' } & UserOnHsms)
   /** The utility has reported success for `users sync`, which has no password to verify. */
   | ({ readonly type: 'copied' } & UserOnHsms)
   /**

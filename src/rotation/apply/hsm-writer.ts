@@ -488,6 +488,7 @@ export class HsmWriter {
     const { io, clock } = this.family
     const { target, credential } = write
     await this.guard.awaitLogout(target.clusterId)
+    const subject = { user: formatUser(credential.user), ...locationOf(target) }
     let sentAt: number | undefined
     try {
       const answer = await send({
@@ -496,18 +497,18 @@ export class HsmWriter {
           sentAt = clock.now()
           this.#sentWrites.add(`${target.id} ${formatUser(credential.user)}`)
           getOrCreate(this.#approvedBy, target.id, () => []).push(...approvedBy)
-          io.report({
-            type: 'write',
-            command,
-            user: formatUser(credential.user),
-            ...locationOf(target),
-          })
+          io.report({ type: 'write', command, ...subject })
         },
       })
       if (answer.kind === 'unknown') throw writeError(this.family, write, answer)
-      return answer.kind === 'done' ? null : answer
+      if (answer.kind === 'done') return null
+      if (sentAt !== undefined) io.report({ type: 'write-failed', ...subject })
+      return answer
     } catch (error) {
-      if (sentAt !== undefined) this.leases.noteInFlightWrite(target.region, sentAt)
+      if (sentAt !== undefined) {
+        this.leases.noteInFlightWrite(target.region, sentAt)
+        io.report({ type: 'write-failed', ...subject })
+      }
       throw error
     }
   }
