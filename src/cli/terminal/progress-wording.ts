@@ -121,7 +121,9 @@ export function describeWorkingRegions({ targets, downtimes, plan }: Progress): 
     const { from = 0, to } = downtimes.get(region) ?? {}
     if (to === undefined) return `Logins work in ${region}`
     // A failover announces by itself that a Region works, and people move traffic on that line.
-    const claim = plan?.kind === 'failover' ? `Logins work in ${region}` : `${region} works`
+    // A record's timeline has no plan, and may be a failover's too.
+    const claim =
+      plan === null || plan.kind === 'failover' ? `Logins work in ${region}` : `${region} works`
     return `${claim}, after ${formatDowntime(to - from)} of downtime`
   })
 }

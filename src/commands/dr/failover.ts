@@ -68,6 +68,7 @@ export default class DrFailover extends ChangeCommand {
       all,
       settingsError,
       onRegion,
+      onPlanAfterStart: (plan) => this.io.expectChange(plan),
     })
     return this.finish(results, failoverView(verbose))
   }

@@ -63,6 +63,8 @@ export interface FailoverRequest extends ChangeRequest {
    * a cold Region, which takes long, it's called again for each Region that works after that.
    */
   onRegion?(region: RemainingRegion, family: string): void
+  /** Reports the plan for the started clusters, if it's applied without a call of `confirm`. */
+  onPlanAfterStart?(plan: PlanSummary): void
 }
 
 /**
@@ -203,7 +205,9 @@ export class FamilyFailover {
       const kind = failoverKind(readyRegions.map(({ name }) => name))
       const skip = Skip.combine([this.#skipAllExcept(readyRegions), skipLateHsms])
       const plan = planChange(family, kind, { ...request, skip })
-      this.#addRepair(await catchExpected(plan.then((change) => applyAfterStart(change, working))))
+      this.#addRepair(
+        await catchExpected(plan.then((change) => applyAfterStart(change, working, request))),
+      )
     }
     await this.#checkAgain(startingRegions, Skip.combine([this.skip, skipLateHsms]))
   }
@@ -303,9 +307,11 @@ function works(health: TimedRegionHealth): boolean {
 function applyAfterStart(
   plan: PlannedChange,
   working: readonly TimedRegionHealth[],
+  request: FailoverRequest,
 ): Promise<ChangeResult> {
   const hasOtherCluster = working.some(({ clusters }) => clusters?.length !== 1)
   const names = working.map(({ name }) => name)
   const isConfirmed = !hasOtherCluster && !exceedsStartConsent(plan.summary, names)
+  if (isConfirmed && !plan.blocker) request.onPlanAfterStart?.(plan.summary)
   return confirmAndApply(plan, { isConfirmed })
 }
