@@ -11,6 +11,7 @@ import {
   Quotation,
   throwIfInterrupted,
 } from '../core/errors/errors.js'
+import { inPhase } from '../core/io/in-phase.js'
 import { rerunStep } from '../core/io/io.js'
 import { withReprompt } from '../core/io/reprompt.js'
 import { formatUser, type HsmUser, type HsmUserRef } from '../core/model/hsm-user.js'
@@ -142,28 +143,31 @@ export async function changeUser(
       await sessions.close()
       const targets = [plan.from ?? [], targetsToWrite].flat()
       for (const target of targets) await admins.readPasswords(target)
-      io.report({ type: 'phase-started', phase: 'prepare' })
-      // Plan again, because the confirmation and the password prompts may have taken hours.
-      const latest = await planChange(sessions, admins)
-      requireSamePlan(clones, plan, latest.plan)
-      await admins.logIn(latest.session, targets)
-      return latest.session
+      return inPhase(io, { phase: 'prepare' }, async () => {
+        // Plan again, because the confirmation and the password prompts may have taken hours.
+        const latest = await planChange(sessions, admins)
+        requireSamePlan(clones, plan, latest.plan)
+        await admins.logIn(latest.session, targets)
+        return latest.session
+      })
     })
 
-    io.report({ type: 'phase-started', phase: 'set' })
     const sent: WriteStatuses = {}
-    for (const [index, target] of targetsToWrite.entries()) {
-      const options = writeOptions(clones, plan.user, target, sent)
-      const error = await catchExpected(write({ target, session, admins, options, sent }))
-      if (!error && plan.from)
-        io.report({ type: 'copied', user: formatUser(plan.user), ...locationOf(target) })
-      if (!error) continue
-      if (Object.keys(sent).length === 0) throw error
-      const remainingIds = targetsToWrite.slice(index).map(({ id }) => id)
-      const next = stepAfterFailedWrite(io, plan.user, error, remainingIds)
-      return { outcome: 'partial', error, changed: true, plan, sent, next }
+    const remainingIds = targetsToWrite.map(({ id }) => id)
+    async function writeInTurn(): Promise<void> {
+      for (const target of targetsToWrite) {
+        const options = writeOptions(clones, plan.user, target, sent)
+        await write({ target, session, admins, options, sent })
+        remainingIds.shift()
+        if (plan.from)
+          io.report({ type: 'copied', user: formatUser(plan.user), ...locationOf(target) })
+      }
     }
-    return { outcome: 'done', error: null, changed: true, plan, sent, next: null }
+    const error = await catchExpected(inPhase(io, { phase: 'set' }, writeInTurn))
+    if (!error) return { outcome: 'done', error: null, changed: true, plan, sent, next: null }
+    if (Object.keys(sent).length === 0) throw error
+    const next = stepAfterFailedWrite(io, plan.user, error, remainingIds)
+    return { outcome: 'partial', error, changed: true, plan, sent, next }
   } finally {
     await sessions.close()
   }

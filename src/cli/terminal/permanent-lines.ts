@@ -76,10 +76,11 @@ function linesOfEvent(progress: Progress, event: RunEvent): Block[] {
 
 /** Says what the phase has done. One of several families leaves out the minor phases. */
 function describeSuccess(progress: Progress): string[] {
-  const { isOneOfSeveral, publishedSecrets } = progress
+  const { isOneOfSeveral, plan, publishedSecrets } = progress
   switch (progress.phase) {
     case 'prepare':
-      return isOneOfSeveral ? [] : ['Checked the current passwords']
+      // A `users` command has no plan here, and has only logged the admin in.
+      return isOneOfSeveral || plan === null ? [] : ['Checked the current passwords']
     case 'before-change':
     case 'after-change':
       return [describeEndedHook(progress)]
@@ -125,10 +126,10 @@ function linesOfFailure(progress: Progress, isCanceled: boolean): Block[] {
   const unlisted = progress.targets.filter(
     (target) => progress.summarizesTargets || !isTargetDone(target),
   )
-  return [
-    ...unlisted.map((target) => targetLine(progress, target)),
-    markedLine(progress, 'failed', describeFailedPhase(progress, isCanceled)),
-  ]
+  const rows = unlisted.map((target) => targetLine(progress, target))
+  // A `users` command has no stages, and its verdict follows at once.
+  if (progress.stage === null) return rows
+  return [...rows, markedLine(progress, 'failed', describeFailedPhase(progress, isCanceled))]
 }
 
 function linesOfUndo(progress: Progress, cause: Message): Block[] {
