@@ -1,4 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
+import { permanentLines } from '../../src/cli/terminal/permanent-lines.js'
+import { Progress } from '../../src/cli/terminal/progress.js'
 import { renderSteps } from '../../src/cli/views/step.js'
 import { renderPasswordPlan, renderPasswordResult } from '../../src/cli/views/user-change.js'
 import { renderVerification } from '../../src/cli/views/users.js'
@@ -244,6 +246,18 @@ describe('users set-password', () => {
     expect(Object.values(sent)).toEqual(['verified', 'verified', status])
     expect(accepts(world, FIRST_PASSWORD, AP)).toBe(true)
     expect(stepText(next)).toMatch(/--to hsm-b\w+,hsm-c\w+\.$/)
+  })
+
+  test('the progress has a row for each write, including the one that failed', async () => {
+    const world = newWorld()
+    world.calls.at({ name: 'setPassword', region: EU }, 'deny')
+    await runSetPassword(world)
+    const progress = new Progress()
+    const lines = world.events.flatMap((event) => {
+      progress.apply(event)
+      return permanentLines(progress, event)
+    })
+    expectScreen('users-set-password-progress.txt', lines)
   })
 
   test("a reported success doesn't count if the login is refused", async () => {

@@ -5,11 +5,13 @@ import { logLines } from '../../../src/cli/terminal/log-lines.js'
 import { permanentLines } from '../../../src/cli/terminal/permanent-lines.js'
 import { Progress } from '../../../src/cli/terminal/progress.js'
 import { fitToHeight } from '../../../src/cli/terminal/task-list.js'
+import { TerminalIo } from '../../../src/cli/terminal/terminal-io.js'
 import type { RunEvent } from '../../../src/core/io/io.js'
 import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
 import type { PlanSummary } from '../../../src/rotation/model/change.js'
 import { expectScreen } from '../../assertions/screens.js'
-import { EU, US, USER } from '../../world/layout.js'
+import { failOverFromSource } from '../../dr/outage-steps.js'
+import { B, EU, US, USER } from '../../world/layout.js'
 import { rotatedWorld, World } from '../../world/world.js'
 
 beforeEach(() => {
@@ -46,7 +48,7 @@ describe('what stays', () => {
     events.push({ type: 'phase-failed', phase: 'set', isCanceled: false })
     const { screen, log } = replay(world, { events })
     expect(screen.match(/✔ hsm-/g)).toHaveLength(hsms - 1)
-    expect(screen).toMatch(/\? hsm-.*not confirmed\n {2}✖ Failed to set the password$/)
+    expect(screen).toMatch(/✖ hsm-.*not confirmed\n {2}✖ Failed to set the password$/)
     expect(log).toMatch(/not confirmed\nFailed to set the password$/)
   })
 
@@ -57,6 +59,51 @@ describe('what stays', () => {
     expect(replay(world).screen).toMatch(
       /✔ hsm-\w+ {2}syncUser \d \d, changePswd {2}login verified/,
     )
+  })
+
+  test.each([
+    'deny',
+    'drop-before',
+  ] as const)('after the fault %s at syncUser, only changePswd has the tick', async (fault) => {
+    const world = new World({ utility: 'cmu', clusters: [{ region: US, hsms: 2 }] })
+    world.calls.at({ name: 'replicate' }, fault)
+    await world.change('rotate')
+    const { screen, log } = replay(world)
+    expect(screen.match(/✔ hsm-\w+ +changePswd +login verified/g)).toHaveLength(2)
+    expect(log).not.toContain('syncUser')
+  })
+
+  test('shared keys get a tick only if none of that batch has failed', async () => {
+    const key = {
+      type: 'key',
+      command: 'key share',
+      region: EU,
+      clusterId: B,
+      key: 'card',
+      total: 2,
+    } as const
+    const shares = [false, true, true, true].map((succeeded, index) => ({
+      ...key,
+      succeeded,
+      position: (index % 2) + 1,
+    }))
+    const { screen } = replay(await rotatedWorld(), { events: [firstStageOf(1), ...shares] })
+    expect(screen.match(/. Shared.*keys/g)).toEqual(['✖ Shared 1 of 2 keys', '✔ Shared 2 keys'])
+  })
+
+  test('a failover reports the plan for a started cluster, whose row then names no Region', async () => {
+    const world = await rotatedWorld({
+      clusters: [
+        { region: US, hsms: 1 },
+        { region: EU, hsms: 0 },
+      ],
+    })
+    await failOverFromSource(world, {
+      start: [EU],
+      onPlanAfterStart: (plan) => world.plans.push(plan),
+    })
+    expect(world.plans.at(-1)?.kind).toBe('failover')
+    expect(replay(world).screen).toContain(`✔ ${B}  user change-password  login verified`)
   })
 
   test('a change that begins again after a mistyped password shows the same details', async () => {
@@ -80,22 +127,26 @@ describe('what stays', () => {
     expect(screen).not.toMatch(/Stopped|downtime|the hook/)
   })
 
-  test('the repetitions of after-change leave its error to the last screen', async () => {
+  test('only a terminal leaves the error of a repeated after-change to the last screen', async () => {
     const world = new World({ hooks: true })
     world.calls.failAfterChange(US)
     await world.change('rotate')
     expect(replay(world).screen.match(/✖ after-change failed/g)).toHaveLength(3)
-    expect(JSON.stringify(world.events)).not.toContain('the hook after-change')
+    const { written, emitted } = await showWarnings(world, true)
+    expect(written).toContain('lockstep tries again in 2s.')
+    expect(written).not.toContain('exited with code 1')
+    expect(emitted).toContain('exited with code 1')
+    expect((await showWarnings(world, false)).written).toContain('exited with code 1')
   })
 
-  test("an undo doesn't repeat that the user is logged in", async () => {
+  test("an undo says which password works, and doesn't repeat that the user is logged in", async () => {
     const world = new World({ hooks: true })
     world.settings = {
       ...world.settings,
       hooks: { ...world.settings.hooks, 'before-change': world.settings.hooks['after-change'] },
     }
     expect((await world.change('rotate')).error?.code).toBe('USER_LOGGED_IN')
-    expect(replay(world).screen).toContain('not confirmed, but login verified')
+    expectScreen('rotate-undone-progress.txt', replay(world).screen)
     expect(world.events.filter(({ type }) => type === 'warning')).toEqual([])
   })
 
@@ -182,6 +233,22 @@ function replay(world: World, { events = world.events, prefix = '' } = {}) {
     lists.push(liveTasksOf(progress))
   }
   return { screen: screen.join('\n'), log: log.join('\n'), lists }
+}
+
+/** Returns what `TerminalIo` writes, and what it emits, for the last run's warnings. */
+async function showWarnings(world: World, isTerminal: boolean) {
+  const { isTTY, columns } = process.stderr
+  using write = jest.spyOn(process.stderr, 'write').mockReturnValue(true)
+  Object.assign(process.env, { TERM: 'xterm' })
+  Object.assign(process.stderr, { isTTY: isTerminal, columns: 80 })
+  const emitted: RunEvent[] = []
+  const io = new TerminalIo(new AbortController().signal).on('event', (event) =>
+    emitted.push(event),
+  )
+  for (const event of world.events) if (event.type === 'warning') io.report(event)
+  await io.flush()
+  Object.assign(process.stderr, { isTTY, columns })
+  return { written: write.mock.calls.join(''), emitted: JSON.stringify(emitted) }
 }
 
 function firstStageOf(count: number): RunEvent {
