@@ -133,10 +133,8 @@ export function describeWorkingRegions({ targets, downtimes, plan }: Progress): 
  * has the Region and the user only if they could be others.
  */
 export function targetRow(progress: Progress, target: TargetProgress, result: string): string {
-  const { plan, stage, isOneOfSeveral, phase } = progress
-  const cells = [plan ? targetIdOf(progress, target) : formatLocation(target)]
-  if (stage && (isOneOfSeveral || stage.regions.length > 1))
-    cells.push(padToWidest(target.region, stage.regions))
+  const { plan, phase } = progress
+  const cells = locationCells(progress, target)
   if (plan && !progress.isOnlyUser(target.user))
     cells.push(padToWidest(userName(target.user), plan.users.map(userName)))
   // If the password works although the write has failed, the tick is only for the login.
@@ -173,6 +171,19 @@ export function describeNewHsm({
   zone,
 }: Extract<RunEvent, { type: 'hsm-created' }>): string {
   return `Asked AWS to create ${hsmId} in ${zone} (CreateHsm)`
+}
+
+/** Returns the cells that say where a row's target is: its ID, its Region, or both. */
+function locationCells(progress: Progress, target: TargetEvent): string[] {
+  const { plan, stage, isOneOfSeveral } = progress
+  if (plan === null) return [formatLocation(target)]
+  const id = targetIdOf(progress, target)
+  if (stage === null || (!isOneOfSeveral && stage.regions.length === 1)) return [id]
+  const region = padToWidest(target.region, stage.regions)
+  // With both, the row of a cluster rarely fits 80 columns.
+  const isRegionEnough =
+    id === target.clusterId && plan.stages.flat().every(({ clusters }) => clusters.length <= 1)
+  return isRegionEnough ? [region] : [id, region]
 }
 
 function targetIdOf({ plan }: Progress, { clusterId, hsmIds }: TargetEvent): string {

@@ -11,7 +11,7 @@ import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
 import type { PlanSummary } from '../../../src/rotation/model/change.js'
 import { expectScreen } from '../../assertions/screens.js'
 import { failOverFromSource } from '../../dr/outage-steps.js'
-import { B, EU, US, USER } from '../../world/layout.js'
+import { AP, B, EU, US, USER } from '../../world/layout.js'
 import { rotatedWorld, World } from '../../world/world.js'
 
 beforeEach(() => {
@@ -164,6 +164,16 @@ describe('what stays', () => {
     ]
     const { screen } = replay(await rotatedWorld({ hooks: true, clusters }))
     expect(screen.match(/.*work.*/g)).toEqual(['  ✔ us-east-1 works, after 1s of downtime'])
+  })
+
+  test.each([
+    [EU, `✔ ${EU}  user`],
+    [US, `✔ ${B}  ${US}  user`],
+  ])("with a clone in %s, a shared stage names a cluster only if its Region isn't enough", async (region, row) => {
+    const clusters = [US, region, AP].map((name) => ({ region: name, hsms: 1 }))
+    const stages = [[...new Set([US, region, AP])]]
+    const { screen } = replay(await rotatedWorld({ clusters, settings: { stages } }))
+    expect(screen.replace(/ {3,}/g, '  ')).toContain(row)
   })
 
   test('with several families and users, a line names its family, Region and user', async () => {
