@@ -19,6 +19,7 @@ import type {
   RegionRecord,
   RunRecord,
 } from '../../dr/record/record-schema.js'
+import { describeUncomparedKeys } from '../../dr/recovery.js'
 import type { Marked } from '../render/blocks.js'
 import { Facts, Headline, problem, Table, warnings } from '../render/blocks.js'
 import { type Content, Markup, markup, renderReport, section, toHtml } from '../render/html.js'
@@ -71,6 +72,8 @@ export function renderIncidentPage(record: IncidentRecord): string {
   )
   const reason = listDistinct(runs, 'reason')
   const verdict = verdictHeading([...families.values()])
+  // Only the reason tells a drill from a real outage.
+  const headline = reason ? new Headline(verdict.tone, `${verdict.text} (${reason})`) : verdict
   const json = new Markup(formatJson(record).replaceAll('<', '\\u003c'))
   return renderReport(
     {
@@ -80,7 +83,7 @@ export function renderIncidentPage(record: IncidentRecord): string {
       simulated,
     },
     [
-      toHtml([verdict, factsOf(runs)]),
+      toHtml([headline, factsOf(runs)]),
       failoverSection(runs),
       section('What needed attention', problems),
       failbackSection([...families.values()].flat().filter(hasEndedOutage)),
@@ -214,14 +217,18 @@ function listLabels(keys: Readonly<FamilyRecord['keys']>): string {
   return shortenList(labels, ', ', 3)
 }
 
-/** Lists what the runs haven't checked. */
+/** Lists what the runs haven't checked, except for keys that a failback has compared since. */
 function limitsSection(runs: readonly RunRecord[]): Content {
   const results = runs.flatMap(({ command, families }) =>
     families.map((record) => ({ command, ...record })),
   )
-  const notes = listProblems(results, ({ command, findings }) =>
+  const notes = listProblems(results, ({ command, family, lost, findings }) =>
     findings
       .filter(({ code }) => code === 'NOT_CHECKED')
+      .filter(
+        ({ message }) =>
+          message !== describeUncomparedKeys(lost) || !wereKeysCompared(family, lost, results),
+      )
       // The failback's last `keys sync` is a task for later, which the appendix has.
       .filter(
         ({ severity, remedy }) =>
@@ -230,6 +237,18 @@ function limitsSection(runs: readonly RunRecord[]): Content {
       .map((note) => problem('unknown', `${headlineOf(note)} (noted by the ${command})`)),
   )
   return section("What wasn't checked", notes)
+}
+
+/** Tells whether the failback that ended a family's outage has seen the keys of each lost Region. */
+function wereKeysCompared(
+  family: string,
+  lost: readonly string[],
+  results: readonly FamilyRecord[],
+): boolean {
+  const failback = results.find((result) => result.family === family && hasEndedOutage(result))
+  return lost.every((name) =>
+    failback?.regions.some(({ region, keys }) => region === name && keys !== null),
+  )
 }
 
 function commandsSection(runs: readonly RunRecord[]): Content {
@@ -267,8 +286,13 @@ function auditLogSection({ auditLog }: IncidentRecord): Content {
 function timelineSection(run: RunRecord, index: number): Content {
   const { command, families, timeline } = run
   const findings = families.flatMap(({ family, findings }) =>
-    findings.map((finding) => [family, headlineOf(finding)]),
+    findings.map((finding) => ({
+      isTask: finding.severity === 'note' && finding.remedy !== null,
+      row: [family, headlineOf(finding)],
+    })),
   )
+  const observations = findings.filter(({ isTask }) => !isTask).map(({ row }) => row)
+  const tasks = findings.filter(({ isTask }) => isTask).map(({ row }) => row)
   const steps = timeline.map(({ at, family, text }) => [
     at.slice(11, 21),
     families.length > 1 && family ? `${family}: ${text}` : text,
@@ -276,7 +300,8 @@ function timelineSection(run: RunRecord, index: number): Content {
   return section(`Appendix: the steps of the ${command} (command ${index + 1})`, [
     factsOf([run]),
     new Table(['Time (UTC)', 'Step'], steps),
-    new Table(['Family', 'Finding'], findings),
+    new Table(['Family', 'Noted when this command ended'], observations),
+    new Table(['Family', 'Left to do when this command ended'], tasks),
   ])
 }
 

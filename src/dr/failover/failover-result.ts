@@ -21,7 +21,11 @@ import {
   sortBySeverity,
   withNextStep,
 } from '../../family/results/findings.js'
-import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
+import {
+  describeUncomparedKeys,
+  noteUncheckedAppPassword,
+  type RecoveryResult,
+} from '../recovery.js'
 import type { FamilyFailover } from './family-failover.js'
 import type { OutageWrite } from './record-outage.js'
 import { describeNotFailedBack, needsRepair, type RemainingRegion } from './remaining-region.js'
@@ -174,9 +178,7 @@ function failoverNotes({
   const notes = new Findings(null)
   if (regions.some(({ works }) => works)) {
     // A login says nothing about keys, and the lost Region can't be asked which keys it had.
-    const lost = formatList(skip.lost, 'or')
-    if (lost)
-      notes.note('NOT_CHECKED', `Keys made in ${lost} since the last sync or backup may be missing`)
+    if (skip.lost.length > 0) notes.note('NOT_CHECKED', describeUncomparedKeys(skip.lost))
     noteUncheckedAppPassword(settings, notes)
   }
   for (const message of describeNotFailedBack(checked)) notes.note('NOT_CHECKED', message)

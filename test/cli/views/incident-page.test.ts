@@ -72,6 +72,15 @@ test('an incident record has the time until a cold Region worked, and the backup
   expect(second.record.families[0]?.regions[1]?.secondsUntilWorking).toBeGreaterThan(600)
   const page = renderIncidentPage(record)
   expect(parseRecord(extractRecordJson(page) ?? {})).toEqual(record)
+  // The failover's warning about keys stays on the first page until a failback has compared them.
+  const warning = 'may be missing (noted by the failover)'
+  const withoutKeys = record.families.map((family) => ({
+    ...family,
+    regions: family.regions.map((region) => ({ ...region, keys: null })),
+  }))
+  expect(renderIncidentPage(second.record)).toContain(warning)
+  expect(renderIncidentPage({ ...record, families: withoutKeys })).toContain(warning)
+  expect(page).not.toContain(warning)
   // The foot of each printed page names the drill, whose reason can't end the style sheet.
   expect(page).toContain('record of payments (DR-1 \\3c \\2f script\\3e )"; }')
   expectScreen(
