@@ -56,6 +56,9 @@ export async function buildRunbook(
     describeLoss(region, families, options.isAll),
   )
   const withCmu = families.filter(({ listsKeys }) => !listsKeys).map(({ family }) => family)
+  const clusterRows = families.flatMap(({ family, rows }) =>
+    rows.map((row) => ({ ...row, family })),
+  )
   const facts = {
     title: formatList(names),
     names: options.isAll ? '' : ` ${names.join(' ')}`,
@@ -74,7 +77,8 @@ export async function buildRunbook(
     // The template has a section for each utility, under its name.
     utilities: distinct(families.map(({ utility }) => ({ [utility]: true, utility }))),
     hasCold: families.some(({ hasCold }) => hasCold),
-    clusterRows: families.flatMap(({ family, rows }) => rows.map((row) => ({ ...row, family }))),
+    clusterRows,
+    coldRows: clusterRows.filter(({ kind }) => kind === 'cold'),
     roles: distinct(
       contexts.flatMap(({ settings }) =>
         clusterAndRegionSettingsOf(settings).flatMap(({ roleArn }) => roleArn ?? []),

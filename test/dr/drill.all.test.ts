@@ -5,8 +5,10 @@ import { parse } from 'yaml'
 import { blocksIn, sectionOf } from '../docs/code-blocks.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { testWith } from '../harness/installed.js'
+import { spawnProgram } from '../harness/lockstep.js'
 import { readSecretValue } from '../harness/read-secret.js'
-import { fleetFixture, simulate } from '../harness/simulator.js'
+import { fleetFixture, type RunningFleet, simulate } from '../harness/simulator.js'
 import { A, AP, B, C, EU, US } from '../world/layout.js'
 
 const STANDBYS = {
@@ -63,6 +65,54 @@ test.each([
     `payments recovered from the loss of ${US}`,
   )
 })
+
+testWith('aws', "the runbook's way to go cold deletes only the cold cluster's HSMs", async () => {
+  await using fleet = await simulate(await fleetWithOnly(C))
+  await startColdCluster(fleet)
+  const host = { env: fleet.env, cwd: fleet.dir }
+  const [choices = '', , deletion = ''] = goColdBlocks(
+    (await runOnFleet(host, 'dr:runbook')).stdout,
+  )
+  const paste = (script: string, stdin: string) =>
+    spawnProgram('bash', ['-c', script], { ...host, stdin }).ended
+  expect(choices).not.toContain(A)
+
+  // Neither production's line from another section nor a "no" deletes anything.
+  await paste(`AT='--region ${US}' CLUSTER=${A}\n${deletion}`, 'y\n')
+  await paste(choices + deletion, 'n\n')
+  expect(await clusterOfEachHsm(fleet)).toEqual([A, A, C, C])
+
+  expect((await paste(choices + deletion, 'y\n')).stdout).toMatch(/HSMs left: 0\n$/)
+  expect(await clusterOfEachHsm(fleet)).toEqual([A, A])
+})
+
+testWith('aws', "the guide's way to go cold deletes the HSMs that it lists", async () => {
+  await using fleet = await simulate(await fleetWithOnly(C))
+  await startColdCluster(fleet)
+  const [list, deletion] = goColdBlocks(
+    sectionOf('Start a cold Region', 'docs/disaster-recovery.md'),
+  )
+  const script = `{ ${list} } | while read -r HSM _; do ${deletion} done`
+  await spawnProgram('bash', ['-c', script], { env: fleet.env }).ended
+  expect(await clusterOfEachHsm(fleet)).toEqual([A, A])
+})
+
+/** Runs a drill that leaves the cold cluster with two HSMs. */
+async function startColdCluster({ env, dir }: RunningFleet): Promise<void> {
+  const payments = { ...FAMILY, ...STANDBYS.cold.settings }
+  await writeFile(join(dir, 'lockstep.yaml'), JSON.stringify({ families: { payments } }))
+  for (const line of ['rotate:start', `dr:failover --lost ${US} --start ${AP}`, 'dr:failback'])
+    expect(await runOnFleet({ env, cwd: dir }, `${line} --yes`)).toMatchObject({ exitCode: 0 })
+}
+
+async function clusterOfEachHsm(fleet: RunningFleet): Promise<string[]> {
+  return (await fleet.state()).hsms.map(({ clusterId }) => clusterId)
+}
+
+/** Returns the blocks of commands that follow the heading "Go cold again". */
+function goColdBlocks(markdown: string): string[] {
+  return blocksIn(markdown.split('### Go cold again\n')[1] ?? '', 'sh')
+}
 
 /** Returns the fleet `drill` without its other standby, which a check would report as unlisted. */
 async function fleetWithOnly(standby: string): Promise<object> {

@@ -22,7 +22,7 @@ export default class DrFailover extends ChangeCommand {
   static override examples = [
     'lockstep dr failover payments --lost us-east-1',
     'lockstep dr failover payments --lost us-east-1 --start ap-southeast-2',
-    'lockstep dr failover --all --lost us-east-1 --reason DR-2027-Q1 --out drill.html',
+    'lockstep dr failover --all --lost us-east-1 --reason drill-Q1 --out drill.html',
   ]
   static override args = { family: familyArg }
   static override flags = {
