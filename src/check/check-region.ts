@@ -95,7 +95,7 @@ export function noteColdClusterCost(
 ): void {
   for (const { region, hsms } of startedClusters(settings, clusters)) {
     const message = `AWS charges for ${pluralize(hsms.length, 'HSM')} in ${region} until you delete them`
-    const remedy = `To stop paying for the HSMs in ${region}, see "Go cold again" in docs/disaster-recovery.md.`
+    const remedy = `Once their keys are safe, stop paying for the HSMs in ${region}: see "Go cold again" in docs/disaster-recovery.md.`
     findings.note('STARTED', message, remedy)
   }
 }

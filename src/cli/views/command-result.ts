@@ -1,6 +1,5 @@
 // The last screen of a change, for one family or for several, and each family's notification.
 
-import { isDeepStrictEqual } from 'node:util'
 import type { Step } from '../../core/steps/step.js'
 import { mostUrgentStep } from '../../family/next-step/several-families.js'
 import type { Notice } from '../../family/notify/notify.js'
@@ -36,15 +35,12 @@ export interface ResultView<Result extends CommandResult> {
   cells(result: Result): Text[]
   /** Returns what a screen about one family has in place of that table. */
   details?(result: Result): Block[]
-  /**
-   * Returns what is wrong, or needs attention.
-   * @param lastSteps the screen's `lastSteps`, which a note needn't repeat
-   */
-  problems(result: Result, lastSteps?: readonly Step[]): Marked[]
+  /** Returns what is wrong, or needs attention. */
+  problems(result: Result): Marked[]
   /** Returns what a person must do after the result's `delivery`, and before its next step. */
   firstSteps?(result: Result): readonly Step[]
-  /** Returns the steps with which the screen ends. The next step comes first, unless it's among them. */
-  lastSteps?(results: readonly (Result | FailedResult)[]): readonly Step[]
+  /** Returns the steps of all families. If there are none, the screen has the most urgent `next`. */
+  nextSteps?(results: readonly Result[]): readonly Step[]
 }
 
 /**
@@ -72,20 +68,17 @@ export function renderResults<Result extends CommandResult>(
   const hasNews = nonFailures.some(({ outcome }) => outcome !== 'up-to-date')
   const unplanned = results.filter(({ outcome }) => outcome !== 'planned')
   const next = mostUrgentStep(sortByOutcome(unplanned))
-  const lastSteps = view.lastSteps?.(results) ?? []
+  const nextSteps = view.nextSteps?.(nonFailures) ?? []
   return paragraphs(
     new Headline(tone, text),
     hasNews &&
       ((onlyResult && view.details?.(onlyResult)) ?? new Table(['Family', ...view.columns], rows)),
     listProblems(results, (result) =>
-      result instanceof FailedResult
-        ? [errorProblem(result.error)]
-        : view.problems(result, lastSteps),
+      result instanceof FailedResult ? [errorProblem(result.error)] : view.problems(result),
     ),
     renderSteps(
       ...nonFailures.flatMap((result) => [result.delivery, ...(view.firstSteps?.(result) ?? [])]),
-      lastSteps.some((step) => isDeepStrictEqual(step, next)) ? null : next,
-      ...lastSteps,
+      ...(nextSteps.length > 0 ? nextSteps : [next]),
     ),
   )
 }

@@ -1,13 +1,14 @@
 // The last screens of `dr failover` and `dr failback`.
 
-import type { Step } from '../../core/steps/step.js'
+import { isDeepStrictEqual } from 'node:util'
 import { formatDay, formatList, pluralize } from '../../core/text/format.js'
 import type { FailbackResult } from '../../dr/failback/failback.js'
+import { followUpSteps } from '../../dr/failback/follow-ups.js'
 import type { FailoverResult } from '../../dr/failover/failover-result.js'
 import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
 import type { Condition } from '../../family/regions/condition.js'
 import type { FailedResult } from '../../family/results/command-result.js'
-import { type Finding, readinessOf } from '../../family/results/findings.js'
+import { readinessOf } from '../../family/results/findings.js'
 import { type Block, paragraphs, problem, warnings } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
@@ -77,16 +78,33 @@ export function failbackView(verbose = false): ResultView<FailbackResult> {
     verdict: verdictOnFailback,
     columns: ['Send traffic to', 'Password', 'Keys copied'],
     cells: cellsOfFailback,
-    problems({ outcome, error, change, findings, next }, lastSteps = []) {
+    problems({ outcome, error, change, findings, next, followUps }) {
       // `renderKeyPreview` has shown a dry run's findings.
       if (outcome === 'planned') return []
-      const otherFindings = findings.filter((finding) => !isSaidBy(lastSteps, finding))
+      // A follow-up's step says all that its note does.
+      const otherFindings = findings.filter(
+        (finding) => !followUps.some(({ note }) => isDeepStrictEqual(note, finding)),
+      )
       return error && change
         ? [...warnOfStopped(change.status), errorProblem(error, error.remedy)]
         : problemsOf(otherFindings, next, verbose)
     },
-    lastSteps: stepsAfterFailback,
+    nextSteps: (failbacks) => followUpSteps(failbacks.flatMap(({ followUps }) => followUps)),
   }
+}
+
+/**
+ * Names the family that a failback asks about keys, and counts the questions if there are several
+ * families. Their total isn't known yet, because a family that lacks no key doesn't ask.
+ * @param asked the families that have asked so far, in that order, including this one
+ */
+export function labelKeyQuestion(
+  family: string,
+  asked: readonly string[],
+  familyCount: number,
+): string {
+  if (familyCount === 1) return family
+  return `${family} (${asked.indexOf(family) + 1} of up to ${familyCount})`
 }
 
 /** Renders the keys that the failbacks of a dry run would copy, or why they couldn't be listed. */
@@ -184,34 +202,6 @@ function describeEnded(failbacks: readonly FailbackResult[]): string {
   const givenUp = formatList([...new Set(failbacks.flatMap((failback) => failback.givenUp))])
   if (givenUp === '') return `Failed back to ${returned}`
   return returned ? `Gave up ${givenUp}, and failed back to ${returned}` : `Gave up ${givenUp}`
-}
-
-/**
- * Returns the tasks that are left after the failbacks, in order: updating the admins, copying the
- * last keys, and deleting started HSMs. While something is more urgent, the first two stay notes.
- */
-function stepsAfterFailback(results: readonly (FailbackResult | FailedResult)[]): Step[] {
-  const failbacks = results.filter(({ outcome }) => outcome !== 'up-to-date')
-  // A started cluster may still have to carry the traffic.
-  if (!failbacks.every(canMoveTrafficBack)) return []
-  const findings = failbacks.flatMap((failback) => failback.findings)
-  const isDone = failbacks.every(({ outcome }) => outcome === 'done')
-  const codes: Finding['code'][] = isDone ? ['BEHIND', 'NOT_CHECKED', 'STARTED'] : ['STARTED']
-  return codes
-    .flatMap((code) => findings.filter((finding) => finding.code === code))
-    .flatMap(({ remedy }) => remedy ?? [])
-}
-
-function canMoveTrafficBack(result: FailbackResult | FailedResult): boolean {
-  return (
-    'returned' in result && listReturned(result) !== '' && readinessOf(result.findings) === 'ready'
-  )
-}
-
-/** Tells whether a note only names a command or a cost that one of these steps names too. */
-function isSaidBy(steps: readonly Step[], { code, remedy }: Finding): boolean {
-  if (remedy === null || !steps.includes(remedy)) return false
-  return remedy.command !== undefined || code === 'STARTED'
 }
 
 function cellsOfFailback(failback: FailbackResult): Text[] {

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core'
 import { ChangeCommand } from '../../cli/change-command.js'
 import { allFlag, currentPasswordFlag, drFlags, exceptFlag, familyArg } from '../../cli/flags.js'
-import { failbackView, renderKeyPreview } from '../../cli/views/failover.js'
+import { failbackView, labelKeyQuestion, renderKeyPreview } from '../../cli/views/failover.js'
 import { keyPlanHeadline, renderKeyPlan } from '../../cli/views/keys.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import { failBack } from '../../dr/failback/failback.js'
@@ -15,7 +15,7 @@ export default class DrFailback extends ChangeCommand {
     'Run it before applications start in a returning Region. It gives that Region the current password, and with CloudHSM CLI copies the keys that any Region lacks. Only then do your hooks start applications there. Afterward, scheduled rotations go on.'
   static override examples = [
     'lockstep dr failback payments',
-    'lockstep dr failback --all --reason DR-2027-Q1 --out drill.html',
+    'lockstep dr failback --all --reason drill-Q1 --out drill.html',
   ]
   static override args = { family: familyArg }
   static override flags = {
@@ -41,9 +41,8 @@ export default class DrFailback extends ChangeCommand {
     const asked: string[] = []
     const confirmKeys = async (plan: KeySyncResult) => {
       if (!asked.includes(plan.family)) asked.push(plan.family)
-      const position = all ? ` (${asked.indexOf(plan.family) + 1} of ${families.names.length})` : ''
       const headline = keyPlanHeadline([plan])
-      const question = `${plan.family}${position}: ${headline}?`
+      const question = `${labelKeyQuestion(plan.family, asked, families.names.length)}: ${headline}?`
       const isConfirmed = await this.confirm(renderKeyPlan([plan]), question)
       recorder.addPlan(plan.family, headline, isConfirmed)
       return isConfirmed

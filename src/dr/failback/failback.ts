@@ -8,7 +8,6 @@
 // - after-failback.ts chooses the next step.
 // - follow-ups.ts lists the tasks that come after that step.
 
-import { noteColdClusterCost } from '../../check/check-region.js'
 import { distinctBy } from '../../core/collections.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
@@ -24,11 +23,11 @@ import { readRegionsWaitingForLost } from '../../family/regions/read-family.js'
 import { lostRegions, outageOf, type Region, readableRegions } from '../../family/regions/region.js'
 import { computeStatus, type Status, unfinishedKindIn } from '../../family/regions/status.js'
 import {
-  type FailedResult,
+  FailedResult,
   toCommandResult,
   unchangedResult,
 } from '../../family/results/command-result.js'
-import { type Finding, Findings, withNextStep } from '../../family/results/findings.js'
+import { type Finding, Findings, readinessOf, withNextStep } from '../../family/results/findings.js'
 import type { Outage } from '../../family/state/document.js'
 import { outagesSinceFailback } from '../../family/state/outages.js'
 import type { SyncedKey } from '../../key-sync/sync-keys.js'
@@ -38,7 +37,7 @@ import type { ChangeRequest, ChangeResult } from '../../rotation/model/change.js
 import type { RegionWithUsers } from '../../rotation/model/change-context.js'
 import { type PlannedChange, planChange } from '../../rotation/run-change.js'
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
-import { findFollowUps } from './follow-ups.js'
+import { COPY_KEYS_WITH_CMU, type FollowUp, findFollowUps, followUpSteps } from './follow-ups.js'
 import { failbackKind, hasUncontactedHsms } from './kind.js'
 import { previewKeys } from './preview-keys.js'
 import { type FailbackKeyOptions, FailbackRejoin } from './rejoin.js'
@@ -58,6 +57,8 @@ export interface FailbackResult extends RecoveryResult {
    * Every key that was missing, once for each cluster that lacked it, with what has become of it.
    */
   readonly keys: readonly SyncedKey[]
+  /** The tasks to do now, of which `next` is the first. Empty while anything is more urgent. */
+  readonly followUps: readonly FollowUp[]
 }
 
 /** What is known about a family that is failed over, before its failback. */
@@ -97,7 +98,7 @@ export async function failBack(
     const { keys, findings } = await previewKeys(failbackPlan.plan, request)
     return { ...result, keys, findings: [...result.findings, ...findings] }
   })
-  return widenFailovers(families.opened, outcomes.map(toCommandResult))
+  return widenFailovers(families.opened, chooseNextSteps(outcomes.map(toCommandResult)))
 }
 
 /** Plans one family's failback, or returns null if the family isn't failed over. */
@@ -178,6 +179,7 @@ function notFailedOverResult({ settings }: FamilyContext): FailbackResult {
     change: null,
     regions: [],
     keys: [],
+    followUps: [],
   }
 }
 
@@ -217,23 +219,46 @@ function concludeFailback(
     change,
     regions,
     keys: distinctBy(keys, (key) => [key.from, key.to, key.reference, key.shareWith].join()),
+    followUps: [],
     findings: withNextStep(findings, next),
     next,
     delivery,
   }
 }
 
-/** Makes the first follow-up the next step, unless there is one already. The others are notes. */
+/** Adds a family's follow-ups, and their notes. */
 function withFollowUps(
   result: FailbackResult,
   { plan, rejoin }: FailbackPlan,
-  { except, all }: FailbackRequest,
+  { except }: FailbackRequest,
 ): FailbackResult {
-  const followUps = findFollowUps(plan, rejoin, except)
-  const next = result.next ?? followUps[0]?.remedy ?? null
-  // A screen about several families may show only one family's step, so it needs every note.
-  const notes = all ? followUps : followUps.filter(({ remedy }) => remedy !== next)
-  return { ...result, next, findings: [...result.findings, ...notes] }
+  const followUps = findFollowUps(plan, rejoin, result.regions, except)
+  const notes = followUps.flatMap(({ note }) => note ?? [])
+  return {
+    ...result,
+    followUps: followUps.filter(({ step }) => step !== null),
+    findings: [...result.findings, ...notes],
+  }
+}
+
+/**
+ * Makes the follow-ups the next steps if every family is done. Otherwise all of them stay notes, so
+ * that deleting HSMs is never a step while saving their keys is only a note.
+ */
+function chooseNextSteps(
+  results: readonly (FailbackResult | FailedResult)[],
+): (FailbackResult | FailedResult)[] {
+  const areAllDone = results.every(isDone)
+  return results.map((result) => {
+    if (result instanceof FailedResult) return result
+    if (!areAllDone) return { ...result, followUps: [] }
+    return { ...result, next: followUpSteps(result.followUps)[0] ?? null }
+  })
+}
+
+function isDone({ outcome, findings, next }: FailbackResult | FailedResult): boolean {
+  if (outcome === 'up-to-date') return true
+  return outcome === 'done' && next === null && readinessOf(findings) === 'ready'
 }
 
 /**
@@ -268,12 +293,9 @@ function findingsAfterFailback(
       'NOT_CHECKED',
       "Keys weren't compared, so any that were made during the outage may be missing",
       // Unless `--no-keys` has left them out, the reason is that the utility can't copy keys.
-      copiesKeys
-        ? 'Copy any new keys by hand, and repeat that when the traffic is back.'
-        : undefined,
+      copiesKeys ? COPY_KEYS_WITH_CMU : undefined,
     )
   noteUncheckedRegions(regions, findings)
-  noteColdClusterCost(family.settings, clusters, findings)
   noteUncheckedAppPassword(family.settings, findings)
   return findings.all
 }

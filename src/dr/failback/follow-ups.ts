@@ -1,43 +1,62 @@
 // What is left to do after a failback, even if nothing has gone wrong. It comes after the advice of
 // after-failback.ts, such as finishing a rotation, and doesn't affect the exit code.
 
+import { noteColdClusterCost } from '../../check/check-region.js'
 import { Message } from '../../core/errors/errors.js'
+import type { Step } from '../../core/steps/step.js'
 import { formatList } from '../../core/text/format.js'
 import type { Advice } from '../../family/next-step/advice.js'
 import { toStep } from '../../family/next-step/to-step.js'
-import type { Finding } from '../../family/results/findings.js'
+import { type Finding, Findings } from '../../family/results/findings.js'
 import { isExcepted } from '../../key-sync/compare.js'
 import { wasContacted } from '../../rotation/model/change-context.js'
 import { regionNames } from '../../rotation/plan/stages.js'
 import type { PlannedChange } from '../../rotation/run-change.js'
+import type { RecoveredRegion } from '../recovery.js'
 import type { FailbackRejoin } from './rejoin.js'
 
-/** A task, with the note that names it if something else is the next step. */
-interface FollowUp {
-  readonly advice: Advice
-  readonly code: Finding['code']
-  readonly note: string
+/** The tasks in the order in which to do them. Going cold deletes HSMs that the others need. */
+const TASKS = ['rotate-admin', 'copy-keys', 'go-cold'] as const
+
+/** What to do about keys if the utility is CMU, with which lockstep can't copy them. */
+export const COPY_KEYS_WITH_CMU =
+  'Copy any new keys now, and again when the traffic is back: see "Copy keys with CMU" in docs/keys.md.'
+
+/** A task that follows the end of an outage. */
+export interface FollowUp {
+  readonly task: (typeof TASKS)[number]
+  /** Null if it's too early for the task. */
+  readonly step: Step | null
+  /** Names the task in the record, and on a screen that doesn't show its step. */
+  readonly note: Finding | null
 }
 
 /**
- * Returns a note for each task that follows the end of an outage, in the order in which to do them.
- * A note's remedy is the step that does its task.
+ * Returns the tasks that follow the end of a family's outage.
  * @param except the values of the failback's `--except`
  */
 export function findFollowUps(
   plan: PlannedChange,
   rejoin: FailbackRejoin,
+  regions: readonly RecoveredRegion[],
   except: readonly string[] = [],
-): Finding[] {
-  return [adminRotation(plan, rejoin), lastKeySync(plan, rejoin, except)]
-    .filter((followUp) => followUp !== null)
-    .map(({ advice, code, note }) => ({
-      code,
-      severity: 'note',
-      region: null,
-      message: new Message(note),
-      remedy: toStep(advice, plan.family),
-    }))
+): FollowUp[] {
+  const canMoveBack = regions.some(
+    ({ region, works }) => works && rejoin.returning.includes(region),
+  )
+  return [
+    adminRotation(plan, rejoin),
+    lastKeySync(plan, rejoin, except),
+    canMoveBack ? keyCopyWithCmu(rejoin) : null,
+    ...goingCold(plan, canMoveBack),
+  ].filter((followUp) => followUp !== null)
+}
+
+/** Returns the steps of one or several families' follow-ups, in the order in which to take them. */
+export function followUpSteps(followUps: readonly FollowUp[]): Step[] {
+  return followUps
+    .toSorted((a, b) => TASKS.indexOf(a.task) - TASKS.indexOf(b.task))
+    .flatMap(({ step }) => step ?? [])
 }
 
 /**
@@ -57,11 +76,13 @@ function adminRotation(
   const action = { type: 'rotate admin' } as const
   if (started.length > 0) {
     const note = `Run "rotate admin" before deleting HSMs in ${formatList(regionNames(started))}`
-    return { advice: { action, reason: 'admins-from-backup' }, code: 'BEHIND', note }
+    const step = toStep({ action, reason: 'admins-from-backup' }, family)
+    return { task: 'rotate-admin', step, note: noteOf('BEHIND', note, step) }
   }
   if (givenUp.length === 0) return null
   const note = `Run "rotate admin", since ${formatList(givenUp)} may have the admins' passwords`
-  return { advice: { action, reason: 'admins-differ' }, code: 'BEHIND', note }
+  const step = toStep({ action, reason: 'admins-differ' }, family)
+  return { task: 'rotate-admin', step, note: noteOf('BEHIND', note, step) }
 }
 
 /**
@@ -69,7 +90,7 @@ function adminRotation(
  * must not bring back a key that the failback has left out, so there is none after `--no-keys`.
  */
 function lastKeySync(
-  { regions, request }: PlannedChange,
+  { family, regions, request }: PlannedChange,
   { syncs, returning }: FailbackRejoin,
   except: readonly string[],
 ): FollowUp | null {
@@ -79,13 +100,34 @@ function lastKeySync(
   if (sync === undefined || from.length === 0 || from.length === running.length) return null
   // With several families, a value may name another family's key, which `keys sync` would refuse.
   const ownExcept = except.filter((value) => sync.keys.some((key) => isExcepted(key, [value])))
-  return {
-    advice: {
-      action: { type: 'keys sync', from, except: ownExcept, skip: request.skip.flagValues },
-      reason: 'keys-made-meanwhile',
-      preconditions: ['traffic-back'],
-    },
-    code: 'NOT_CHECKED',
-    note: `Finish with a "keys sync" from ${formatList(from)}`,
+  const advice: Advice = {
+    action: { type: 'keys sync', from, except: ownExcept, skip: request.skip.flagValues },
+    reason: 'keys-made-meanwhile',
+    preconditions: ['traffic-back'],
   }
+  const step = toStep(advice, family)
+  const note = `Finish with a "keys sync" from ${formatList(from)}`
+  return { task: 'copy-keys', step, note: noteOf('NOT_CHECKED', note, step) }
+}
+
+/** Returns copying by hand. It needs no note, since the failback warns that it compared no keys. */
+function keyCopyWithCmu({ copiesKeys, syncs }: FailbackRejoin): FollowUp | null {
+  if (!copiesKeys || syncs.length > 0) return null
+  return { task: 'copy-keys', step: { instruction: COPY_KEYS_WITH_CMU }, note: null }
+}
+
+/** Returns a task for each started cluster. It has no step while the traffic has to stay there. */
+function goingCold({ family, regions }: PlannedChange, canMoveBack: boolean): FollowUp[] {
+  const costs = new Findings(null)
+  const clusters = regions.flatMap(({ region }) => region.clusters)
+  noteColdClusterCost(family.settings, clusters, costs)
+  return costs.all.map((note) => ({
+    task: 'go-cold',
+    step: canMoveBack ? note.remedy : null,
+    note,
+  }))
+}
+
+function noteOf(code: Finding['code'], text: string, remedy: Step | null): Finding {
+  return { code, severity: 'note', region: null, message: new Message(text), remedy }
 }

@@ -1,6 +1,7 @@
+import { isDeepStrictEqual } from 'node:util'
 import { expect, test } from '@jest/globals'
 import { renderResults } from '../../../src/cli/views/command-result.js'
-import { failbackView } from '../../../src/cli/views/failover.js'
+import { failbackView, labelKeyQuestion } from '../../../src/cli/views/failover.js'
 import type { FailbackRequest, FailbackResult } from '../../../src/dr/failback/failback.js'
 import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
@@ -25,9 +26,11 @@ function failBack(world: World, request?: Partial<FailbackRequest>): Promise<Fai
   return world.run((family) => failBackOne(family, { confirm: world.confirm, ...request }))
 }
 
-/** Returns the command of the next step, and then those of the notes. */
+/** Returns the command of the next step, and then those of the other notes. */
 function tasksOf({ next, findings }: FailbackResult): string[] {
-  const notes = findings.filter(({ severity }) => severity === 'note')
+  const notes = findings.filter(
+    ({ severity, remedy }) => severity === 'note' && !isDeepStrictEqual(remedy, next),
+  )
   return [next, ...notes.map(({ remedy }) => remedy)].flatMap((step) => commandsIn(step)[0] ?? [])
 }
 
@@ -77,12 +80,6 @@ test.each<[string, Layout, Partial<FailbackRequest>, string[]]>([
   ['with CMU names no sync', { utility: 'cmu' }, {}, [ROTATE_ADMIN]],
   ['with --no-keys, which may have no route, names neither', {}, { keys: false }, []],
   ['that is a dry run names only itself', {}, { dryRun: true }, ['lockstep dr failback payments']],
-  [
-    'of several families keeps its step as a note',
-    {},
-    { all: true },
-    [ROTATE_ADMIN, ROTATE_ADMIN, LAST_SYNC],
-  ],
 ])('a failback %s', async (_, layout, request, tasks) => {
   expect(tasksOf(await failBack(await withStartedStandby(layout), request))).toEqual(tasks)
 })
@@ -101,4 +98,31 @@ test('a failback names neither rotate admin nor going cold while another Region 
   const result = await failBack(world, { skip: skipping(AP) })
   expect(tasksOf(result)).not.toContain(ROTATE_ADMIN)
   expect(textOf(renderResults([result], failbackView()))).not.toContain('Go cold again')
+})
+
+test.each([
+  true,
+  false,
+])('going cold is no step while a rotation is unfinished (keys: %s)', async (keys) => {
+  const clusters = [...(COLD_STANDBY.clusters ?? []), { region: AP, hsms: 2 }]
+  const world = await rotatedWorld({ ...COLD_STANDBY, clusters })
+  await world.change('rotate', { pauseBefore: AP })
+  await failOverFromSource(world, { start: [EU] })
+  const screen = textOf(renderResults([await failBack(world, { keys })], failbackView()))
+  expect(screen).toContain('AWS charges')
+  expect(screen).not.toContain('Go cold again')
+})
+
+test.each<[string, Layout, Partial<FailbackRequest>, string]>([
+  ['with CMU', { utility: 'cmu', secondAdmin: false }, {}, 'Copy keys with CMU'],
+  ['with --no-keys', {}, { keys: false }, 'their keys are safe'],
+])("a failback's `next` is its screen's first step %s", async (_, layout, request, words) => {
+  const result = await failBack(await withStartedStandby(layout), request)
+  expect(result.next?.instruction).toContain(words)
+  expect(textOf(renderResults([result], failbackView()))).toMatch(new RegExp(`Next: .*${words}`))
+})
+
+test('the questions about keys are counted only if there are several families', () => {
+  expect(labelKeyQuestion('cards', ['cards'], 1)).toBe('cards')
+  expect(labelKeyQuestion('cards', ['ledger', 'cards'], 3)).toBe('cards (2 of up to 3)')
 })
