@@ -13,7 +13,7 @@ test("the README's path is the rotation of its picture, with four prompts and no
     '? Fail back?',
   ])
   const picture = readFileSync(projectPath('docs/terminal.svg'), 'utf8').replaceAll(/<.*?>/g, '')
-  const [plan = 'no plan'] = /Rotate the password .*, as \S+/s.exec(picture) ?? []
+  const [plan = 'no plan'] = /Rotate the password .*\(simulator\)/s.exec(picture) ?? []
   expect(output.replaceAll(/\s+/g, ' ')).toContain(plan.replaceAll(/\s+/g, ' '))
   expect(plan).toMatch(/^2 eu-west-1 .* stop, then restart$/m)
 })

@@ -92,10 +92,8 @@ test("the runbook's two commands take three families through an outage, and no a
   const failbackRun = await paste(failback, host)
   expect(failbackRun).toMatchObject({ exitCode: 6, questions: 1 + FAMILIES.length })
   for (const { name } of FAMILIES)
-    expect(failbackRun.screen).toMatch(new RegExp(`${name} \\(\\d of up to 3\\): Copy`))
-  expect(failbackRun.screen).toMatch(
-    /\(1 of up to 3\): Copy.*\(2 of up to 3\): Copy.*\(3 of up to 3\): Copy/s,
-  )
+    expect(failbackRun.screen).toMatch(new RegExp(`${name} \\(\\d of 3\\): Copy`))
+  expect(failbackRun.screen).toMatch(/\(1 of 3\): Copy.*\(2 of 3\): Copy.*\(3 of 3\): Copy/s)
   expect(hooks.splice(0)).toEqual([
     `stop payments in ${US}`,
     `start payments in ${US} with 27 keys`,

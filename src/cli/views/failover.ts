@@ -95,7 +95,7 @@ export function failbackView(verbose = false): ResultView<FailbackResult> {
 
 /**
  * Names the family that a failback asks about keys, and counts the questions if there are several
- * families. Their total isn't known yet, because a family that lacks no key doesn't ask.
+ * families. The total is that of the families, since it isn't known yet which of them lack keys.
  * @param asked the families that have asked so far, in that order, including this one
  */
 export function labelKeyQuestion(
@@ -104,7 +104,7 @@ export function labelKeyQuestion(
   familyCount: number,
 ): string {
   if (familyCount === 1) return family
-  return `${family} (${asked.indexOf(family) + 1} of up to ${familyCount})`
+  return `${family} (${asked.indexOf(family) + 1} of ${familyCount})`
 }
 
 /** Renders the keys that the failbacks of a dry run would copy, or why they couldn't be listed. */

@@ -124,5 +124,5 @@ test.each<[string, Layout, Partial<FailbackRequest>, string]>([
 
 test('the questions about keys are counted only if there are several families', () => {
   expect(labelKeyQuestion('cards', ['cards'], 1)).toBe('cards')
-  expect(labelKeyQuestion('cards', ['ledger', 'cards'], 3)).toBe('cards (2 of up to 3)')
+  expect(labelKeyQuestion('cards', ['ledger', 'cards'], 3)).toBe('cards (2 of 3)')
 })
