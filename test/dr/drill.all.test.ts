@@ -70,12 +70,14 @@ testWith('aws', "the runbook's way to go cold deletes only the cold cluster's HS
   await using fleet = await simulate(await fleetWithOnly(C))
   await startColdCluster(fleet)
   const host = { env: fleet.env, cwd: fleet.dir }
-  const [choices = '', , deletion = ''] = goColdBlocks(
+  const [choices = '', check, deletion = ''] = goColdBlocks(
     (await runOnFleet(host, 'dr:runbook')).stdout,
   )
   const paste = (script: string, stdin: string) =>
     spawnProgram('bash', ['-c', script], { ...host, stdin }).ended
   expect(choices).not.toContain(A)
+  // It must check every family, since another may still be failed over to that cluster.
+  expect(check).toBe('lockstep check\n')
 
   // Neither production's line from another section nor a "no" deletes anything.
   await paste(`AT='--region ${US}' CLUSTER=${A}\n${deletion}`, 'y\n')
