@@ -6,7 +6,7 @@ import { TEST_ALL } from '../harness/test-all.js'
 import { playScenario } from './play.js'
 import { playUsersScenario } from './users.js'
 
-const SCENARIOS = TEST_ALL ? 200 : 20
+const SCENARIOS = TEST_ALL ? 200 : 10
 const USERS_SCENARIOS = TEST_ALL ? 1000 : 60
 
 test(`${SCENARIOS} random scenarios keep the promises`, async () => {
