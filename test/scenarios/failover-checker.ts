@@ -84,7 +84,7 @@ export class FailoverChecker {
   onRunEnd(run: StartedCommand, { summary, working }: Claims): void {
     const { pid } = run.process
     const informedRegions = this.#outages
-      .filter((outage) => outage.run === run)
+      .filter((outage) => outage.run === run || writeSameOutage(outage.run, run))
       .map(({ region }) => region)
     const uninformedRegion = working.find((region) => !informedRegions.includes(region))
     if (isFailoverWithLost(run) && uninformedRegion)
@@ -168,6 +168,18 @@ export class FailoverChecker {
       this.world.calls.matching({ pid, region, secret: STATE }).some((call) => call.isAnswered),
     )
   }
+}
+
+/**
+ * Tells whether two runs are failovers from the same Regions that began at the same moment. They
+ * write the same bytes, so Secrets Manager accepts both writes, but stores only one revision.
+ */
+function writeSameOutage(a: StartedCommand, b: StartedCommand): boolean {
+  return (
+    [a, b].every(isFailoverWithLost) &&
+    a.startedAt === b.startedAt &&
+    String(a.skip) === String(b.skip)
+  )
 }
 
 /** Tells whether a command is a failover with `--lost`. */

@@ -24,6 +24,10 @@ test(`in ${USERS_SCENARIOS} random scenarios, the steps of the users commands en
   }
 })
 
+test('the checker credits both of two failovers that write the same outage', async () => {
+  expect((await playScenario(800326)).violation).toBeNull()
+})
+
 test('a seed gives the same scenario each time', async () => {
   for (const seed of TEST_ALL ? [1, 2, 3] : [1])
     expect(await playScenario(seed)).toEqual(await playScenario(seed))
