@@ -3,13 +3,17 @@
 
 import { hasCode } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
-import { formatList } from '../core/text/format.js'
+import { formatDuration, formatList } from '../core/text/format.js'
+import { HookFailure } from '../family/context/hooks.js'
 import type { Region } from '../family/regions/region.js'
 import type { RegionStatus, Status } from '../family/regions/status.js'
 import type { CommandResult } from '../family/results/command-result.js'
 import { isAfterChangeOwed } from '../family/state/document.js'
 import { LeaseLostError } from '../family/state/stored-state.js'
 import type { ChangeResult } from './model/change.js'
+
+/** How long a `before-change` may take to fail, if a job is to go on with the next family. */
+const MAX_QUICK_FAILURE_MS = 5 * 60_000
 
 /**
  * Returns why a family holds the others back, as far as its states show, or null if it doesn't. A
@@ -50,6 +54,18 @@ export function reasonToHoldAfter(result: CommandResult | ChangeResult): string 
   if (hasCode(error, 'HOOK_FAILED') && regions.some(({ state }) => state === 'unknown'))
     return `a hook of ${family} has failed`
   return describeTrouble(result.status, regions)
+}
+
+/**
+ * Returns a reason to hold the others back if a family's `before-change` has timed out, or was slow
+ * to fail, and otherwise null. The stage is undone by then, but the same hook could keep each further
+ * family down for just as long. A quick failure costs little, and may be this family's own mistake.
+ */
+export function reasonToHoldAfterSlowHook({ family, error }: CommandResult): string | null {
+  if (!(error instanceof HookFailure) || error.hook !== 'before-change') return null
+  if (error.hasTimedOut) return `the before-change of ${family} has timed out`
+  if (error.tookMs <= MAX_QUICK_FAILURE_MS) return null
+  return `the before-change of ${family} has failed after ${formatDuration(error.tookMs)}`
 }
 
 function describeTrouble(status: Status, regions: readonly RegionStatus[]): string | null {

@@ -4,6 +4,7 @@
 import {
   catchExpected,
   LockstepError,
+  Message,
   throwIfInterrupted,
   withoutErrors,
 } from '../core/errors/errors.js'
@@ -25,8 +26,14 @@ import {
   unchangedResult,
 } from '../family/results/command-result.js'
 import { asksForPassphrase } from '../family/settings/settings.js'
+import { ConcurrentRunError } from '../family/state/stored-state.js'
 import { confirmBatch, hasUsablePlan, planBatch, replanAndApply } from './batch-plan.js'
-import { reasonToHold, reasonToHoldAfter, reasonToHoldInOutage } from './family-hold.js'
+import {
+  reasonToHold,
+  reasonToHoldAfter,
+  reasonToHoldAfterSlowHook,
+  reasonToHoldInOutage,
+} from './family-hold.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import type { ChangeRequest, ChangeResult } from './model/change.js'
@@ -48,6 +55,8 @@ export interface RotateAllRequest extends ChangeRequest {
 interface Hold {
   readonly reason: string
   readonly next: Step | null
+  /** Set if a job has found another run's lease on the family, which is no cause for an alert. */
+  readonly isInUse?: true
 }
 
 /** The families that hold the others back. */
@@ -62,6 +71,10 @@ const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', '
  * Rotates several families, one after the other. An error in one family doesn't stop the others,
  * unless that family is stopped, locked or taken over, or its `after-change` has failed. Then only
  * such families go on. A family that is held back, or isn't reached before a signal, is `blocked`.
+ *
+ * A job also holds the others back after a `before-change` that was slow to fail. And since every
+ * Region has a job, it gives way to a run that has any family's lease: the families that are due
+ * then end with `IN_USE`.
  * @throws {LockstepError} `INTERRUPTED` if a signal comes while a person waits for the plans
  */
 export async function rotateAll(
@@ -147,12 +160,12 @@ async function changeInTurn(
 ): Promise<FamilyResult[]> {
   async function updateHold(family: FamilyContext, skip: Skip, result: FamilyResult) {
     if (result.changed) {
-      const reason = reasonToHoldAfter(result)
+      const reason = reasonToHoldAfter(result) ?? (due ? reasonToHoldAfterSlowHook(result) : null)
       if (reason === null) holds.delete(family)
       else holds.set(family, { reason, next: result.next })
     } else if (!('status' in result) || reasonToHold(result.status) !== null) {
-      // Another run may have left the family stopped since this one began. A hold is never lifted
-      // here, because a read that fails looks the same as a family that works.
+      // Since this run began, another may have taken the family's lease, or left it stopped. A hold
+      // is never lifted here, because a read that fails looks the same as a family that works.
       const hold = await readHold(family, skip, due)
       if (hold) holds.set(family, hold)
     }
@@ -189,18 +202,29 @@ function unreachedResult(name: string, holds: Holds): CommandResult {
   }
 }
 
-/** Returns the result of a family that has to wait for another, or null if it may go on. */
+/**
+ * Returns the result of a family that has to wait for another, or null if it may go on.
+ * @throws {ConcurrentRunError} if it has to wait because a job gives way to another run
+ */
 async function resultIfHeldBack(
   family: FamilyContext,
   requestedSkip: Skip,
   holds: Holds,
 ): Promise<ChangeResult | null> {
-  const [, hold] = [...holds].find(([other]) => other !== family) ?? []
+  const ofOthers = [...holds].flatMap(([other, hold]) => (other === family ? [] : hold))
+  const hold = ofOthers.find(({ isInUse }) => isInUse) ?? ofOthers[0]
   if (hold === undefined) return null
   const { allRegions, skip } = await readFamily(family, requestedSkip)
   const result = resultWithoutChange(family, allRegions, 'blocked', skip)
   // A family that is in trouble itself may go on, unless it has failed over to Regions that work.
   if (reasonToHold(result.status) !== null) return null
+  if (hold.isInUse) {
+    const message = new Message(
+      `not begun, because ${hold.reason}`,
+      'The next job rotates whatever is still due.',
+    )
+    throw new ConcurrentRunError('IN_USE', message)
+  }
 
   // A command that names this family wouldn't wait for the others. So its only safe step is a
   // resume of all, and that helps only if it also ends every hold.
@@ -209,7 +233,7 @@ async function resultIfHeldBack(
   return { ...result, reason: hold.reason, next }
 }
 
-/** Reads every family, and returns the holds that earlier runs have left, in the file's order. */
+/** Reads every family, and returns the holds that are due to other runs, in the file's order. */
 async function readHolds(families: Families, isJob = false): Promise<Holds> {
   const outcomes = await families.readEach(async (family, skip) => {
     const hold = await readHold(family, skip, isJob)
@@ -230,9 +254,11 @@ async function readHold(
   const snapshot = await catchExpected(readFamily(family, requestedSkip))
   if (snapshot instanceof LockstepError) return null
   const { allRegions, skip } = snapshot
+  const status = computeStatus(family, allRegions, skip)
+  // This comes first, since a healthy run also has stopped applications while it's in a stage.
+  if (isJob && status.regions.some(({ inUse }) => inUse))
+    return { reason: `another run is working on ${settings.name}`, next: null, isInUse: true }
   const lost = readableRegions(allRegions).filter(({ name }) => skip.lost.includes(name))
-  const reason =
-    reasonToHold(computeStatus(family, allRegions, skip)) ??
-    reasonToHoldInOutage(settings.name, lost)
+  const reason = reasonToHold(status) ?? reasonToHoldInOutage(settings.name, lost)
   return reason === null ? null : { reason, next: nextStep(family, allRegions, skip) }
 }

@@ -18,6 +18,7 @@ import type { Outcome } from '../family/results/command-result.js'
 import { rulesOfLastDecision } from '../family/state/decisions.js'
 import { type RegionState, unlessExpired } from '../family/state/document.js'
 import { hasSameDecision, isUnfinished, mergeHistories } from '../family/state/history.js'
+import { ConcurrentRunError } from '../family/state/stored-state.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import type { ChangeRequest, ChangeResult } from './model/change.js'
@@ -190,7 +191,7 @@ function requireReadableAndUnleased(
         `${family} is in use by ${inUse.holder}`,
         `If that run was killed, a job can go on after ${formatMinute(inUse.until)}.`,
       )
-      throw new LockstepError('IN_USE', message, next)
+      throw new ConcurrentRunError('IN_USE', message, next)
     }
   }
 }

@@ -1,6 +1,6 @@
 // One mistake stops at most one family.
 
-import { describe, expect, test } from '@jest/globals'
+import { describe, expect, jest, test } from '@jest/globals'
 import { checkFamilies, checkFamily } from '../../src/check/check-family.js'
 import { changeView } from '../../src/cli/views/change-result.js'
 import { renderCheck } from '../../src/cli/views/check.js'
@@ -17,7 +17,7 @@ import { reasonToHold, reasonToHoldAfter } from '../../src/rotation/family-hold.
 import { type RotateAllRequest, resumeAll, rotateAll } from '../../src/rotation/rotate-all.js'
 import { readStatus, readStatusReport } from '../../src/status/status-report.js'
 import { errorOf } from '../assertions/errors.js'
-import { commandsIn, expectScreen } from '../assertions/screens.js'
+import { commandsIn, expectScreen, textOf } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
 import { change } from '../world/changes.js'
 import { EU, type Layout, US } from '../world/layout.js'
@@ -61,7 +61,7 @@ describe('a broken after-change', () => {
     const request = { ...JOB, confirm: world.confirm }
     await world.start(async (family) => rotateAll(await open(family, NAMES), request)).stopped()
     await world.time.pass(MINUTE)
-    expect(outcomesOf(await run(JOB))).toEqual(['failed', 'blocked', 'blocked'])
+    expect(codesOf(await run(JOB))).toEqual(['IN_USE', 'IN_USE', 'IN_USE'])
     expect(changedUsers()).toEqual(['a'])
   })
 
@@ -113,6 +113,90 @@ describe('a broken after-change', () => {
     expect(outcomesOf(await run(JOB))).toEqual(['blocked', 'not-due', 'paused'])
     mend()
     expect(outcomesOf(await run(JOB))).toEqual(['done', 'not-due', 'done'])
+  })
+})
+
+describe('while another run is in a hook', () => {
+  test("a job begins no family, and its screen doesn't call that a failure", async () => {
+    const { run, hangInHook, changedUsers } = await dueFamilies()
+    await hangInHook('b')
+    const results = await run(JOB)
+    expect(exitCodeFor(aggregateResults(results))).toBe(5)
+    expect(changedUsers()).toEqual(['b'])
+    const screen = textOf(renderResults(results, changeView()))
+    expectScreen('rotate-all-in-use.txt', screen.replace(/(?<=in use by ).*/, 'HOLDER'))
+  })
+
+  test('a job still resumes a family that is stopped', async () => {
+    const { run, breakHook, hangInHook } = await dueFamilies()
+    const mend = breakHook()
+    await run(JOB, ['c'])
+    mend()
+    await hangInHook('a')
+    const results = await run(JOB)
+    expect(codesOf(results)).toEqual(['IN_USE', 'IN_USE', 'done'])
+    expect(textOf(renderResults(results, changeView()))).toMatch(/^! Rotated 1 of 3/)
+  })
+
+  test("a job's own failure still counts", async () => {
+    const { world, run, hangInHook } = await dueFamilies()
+    await hangInHook('a')
+    world.calls.at({ secret: 'c' }, 'deny', 'always')
+    const results = await run(JOB)
+    expect(exitCodeFor(aggregateResults(results))).toBe(3)
+    expect(textOf(renderResults(results, changeView()))).toMatch(/^✖/)
+  })
+
+  test('of a family without a schedule, a job gives way only if something is due', async () => {
+    const { run, hangInHook } = await dueFamilies({ hooks: true }, { a: [0], manual: [1] })
+    await hangInHook('manual')
+    expect(codesOf(await run(JOB))).toEqual(['IN_USE', 'unscheduled'])
+    await run(JOB, ['a'])
+    expect(codesOf(await run(JOB))).toEqual(['not-due', 'unscheduled'])
+  })
+
+  test("a person's --all stops no second family", async () => {
+    const { run, hangInHook, changedUsers } = await dueFamilies()
+    await hangInHook('a')
+    expect(codesOf(await run())).toEqual(['IN_USE', 'blocked', 'blocked'])
+    expect(changedUsers()).toEqual(['a'])
+  })
+})
+
+test('a job that loses a race goes on if the winner has ended', async () => {
+  const { world, run, open } = await dueFamilies()
+  async function confirm() {
+    await world.time.wait(MINUTE)
+    return true
+  }
+  const request = { ...JOB, confirm: world.confirm }
+  world.time.after(MINUTE / 2, () =>
+    world.start(async (family) => rotateAll(await open(family, ['a']), request)),
+  )
+  expect(codesOf(await run({ ...JOB, confirm }))).toEqual(['IN_USE', 'done', 'done'])
+})
+
+describe('a before-change that fails', () => {
+  test.each([
+    ["after six minutes holds back a job's other families", 6, JOB, 'blocked'],
+    ['after four minutes holds nothing back', 4, JOB, 'done'],
+    ["after six minutes doesn't hold back a person's --all", 6, {}, 'done'],
+  ])('%s', async (_, minutes, request, others) => {
+    const { world, run, changedUsers } = await dueFamilies()
+    world.calls.latencyMs = ({ name }) => (name === 'before-change' ? minutes * MINUTE : 10)
+    world.calls.at({ name: 'before-change' }, 'partial')
+    expect(outcomesOf(await run(request))).toEqual(['paused', others, others])
+    expect(changedUsers()).toEqual(others === 'done' ? ['b', 'c'] : [])
+  })
+
+  test("at a short hook-timeout holds back a job's other families, until it works again", async () => {
+    const { world, run } = await dueFamilies()
+    // A hook's timeout runs on the real clock.
+    const timeout = jest.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(AbortSignal.abort())
+    const results = await run(JOB).finally(() => timeout.mockRestore())
+    expect(outcomesOf(results)).toEqual(['paused', 'blocked', 'blocked'])
+    expect(world.calls.matching({ name: 'before-change' }).length).toBe(1)
+    expect(outcomesOf(await run(JOB))).toEqual(['done', 'done', 'done'])
   })
 })
 
@@ -203,9 +287,12 @@ describe('SIGTERM', () => {
   })
 })
 
-/** Creates three families whose rotations are due, each on a cluster of its own. */
-async function dueFamilies(layout: Layout = { hooks: true }) {
-  const { world, run, open } = manyFamilies({ a: [0], b: [1], c: [2] }, layout)
+/** Creates families whose rotations are due. By default there are three, each on a cluster of its own. */
+async function dueFamilies(
+  layout: Layout = { hooks: true },
+  clustersOf: Record<string, number[]> = { a: [0], b: [1], c: [2] },
+) {
+  const { world, run, open } = manyFamilies(clustersOf, layout)
   await run()
   await world.time.pass(DAY)
   world.calls.all.length = 0
@@ -217,6 +304,15 @@ async function dueFamilies(layout: Layout = { hooks: true }) {
       world.run(async (family) =>
         resumeAll(await open(family, NAMES), { confirm: world.confirm, ...request }),
       ),
+    /** Starts a person's rotation of one family, and returns when it hangs in `after-change`. */
+    async hangInHook(name: string) {
+      const { pid } = world.start(async (family) =>
+        rotateAll(await open(family, [name]), { confirm: world.confirm }),
+      )
+      world.calls.latencyMs = (call) =>
+        call.pid === pid && call.name === 'after-change' ? DAY : 50
+      await world.time.pass(MINUTE)
+    },
     breakHook: () => world.calls.at({ name: 'after-change' }, 'deny', 'always'),
     changedUsers: () => [...new Set(world.calls.hsmWrites.map(({ user }) => user))],
   }
@@ -224,6 +320,11 @@ async function dueFamilies(layout: Layout = { hooks: true }) {
 
 function outcomesOf(results: readonly CommandResult[]): string[] {
   return results.map(({ outcome }) => outcome)
+}
+
+/** Returns the code of each family's error, or its outcome if it has none. */
+function codesOf(results: readonly CommandResult[]): string[] {
+  return results.map(({ outcome, error }) => error?.code ?? outcome)
 }
 
 /** Returns the commands with which the screen of these results ends. */

@@ -10,9 +10,9 @@ import {
   OUTCOMES,
   sortByOutcome,
 } from '../../family/results/command-result.js'
-import { LeaseLostError } from '../../family/state/stored-state.js'
+import { ConcurrentRunError, LeaseLostError } from '../../family/state/stored-state.js'
 import type { Block } from '../render/blocks.js'
-import { Headline, type Marked, paragraphs, Table } from '../render/blocks.js'
+import { Headline, Marked, paragraphs, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
 import { errorProblem, renderError, toErrorReport } from './errors.js'
@@ -58,12 +58,13 @@ export function renderResults<Result extends CommandResult>(
     (result): result is Result => !(result instanceof FailedResult),
   )
   const [first, ...others] = nonFailures
-  const { tone, text }: Verdict = first
+  const verdict: Verdict = first
     ? view.verdict([first, ...others], results.length)
     : { tone: 'failed', text: 'The command failed for every family' }
+  const { tone, text } = results.some(gaveWay) ? verdictAfterGivingWay(results, verdict) : verdict
   const rows = results.map((result) => [
     result.family,
-    ...(result instanceof FailedResult ? [paint('failed', 'failed')] : view.cells(result)),
+    ...(result instanceof FailedResult ? [failureCell(result)] : view.cells(result)),
   ])
   const hasNews = nonFailures.some(({ outcome }) => outcome !== 'up-to-date')
   const unplanned = results.filter(({ outcome }) => outcome !== 'planned')
@@ -74,13 +75,34 @@ export function renderResults<Result extends CommandResult>(
     hasNews &&
       ((onlyResult && view.details?.(onlyResult)) ?? new Table(['Family', ...view.columns], rows)),
     listProblems(results, (result) =>
-      result instanceof FailedResult ? [errorProblem(result.error)] : view.problems(result),
+      result instanceof FailedResult ? [failureProblem(result)] : view.problems(result),
     ),
     renderSteps(
       ...nonFailures.flatMap((result) => [result.delivery, ...(view.firstSteps?.(result) ?? [])]),
       ...(nextSteps.length > 0 ? nextSteps : [next]),
     ),
   )
+}
+
+/** Tells whether a family was left alone for another run's sake, as happens on healthy nights. */
+function gaveWay(result: CommandResult): boolean {
+  return result instanceof FailedResult && result.error instanceof ConcurrentRunError
+}
+
+/** Rewords a verdict, so that the families that gave way to another run don't count as failures. */
+function verdictAfterGivingWay(results: readonly CommandResult[], { text }: Verdict): Verdict {
+  const hasFailure = results.some((result) => result.error && !gaveWay(result))
+  const effect = results.some(({ changed }) => changed) ? text : 'Changed nothing'
+  return { tone: hasFailure ? 'failed' : 'warning', text: `${effect}. Another run is at work.` }
+}
+
+function failureCell(result: FailedResult): Text {
+  return gaveWay(result) ? paint('warning', 'left alone') : paint('failed', 'failed')
+}
+
+function failureProblem(result: FailedResult): Marked {
+  const { tone, text, details } = errorProblem(result.error)
+  return new Marked(gaveWay(result) ? 'warning' : tone, text, details)
 }
 
 /**

@@ -26,6 +26,7 @@ export interface HookScope {
 /** The error for a hook that has run, and has failed or was terminated. */
 export class HookFailure extends LockstepError {
   constructor(
+    readonly hook: HookName,
     headline: string,
     readonly tookMs: number,
     readonly hasTimedOut: boolean,
@@ -87,6 +88,7 @@ export class FamilyHooks {
       ? `exceeded its hook-timeout of ${formatDuration(hookTimeoutMs)}`
       : error
     throw new HookFailure(
+      name,
       `the hook ${name} ${problem} in ${region}`,
       this.family.clock.now() - startedAt,
       hasTimedOut,

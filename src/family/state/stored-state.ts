@@ -16,6 +16,9 @@ import {
 /** The error for a run whose lease another run has taken. */
 export class LeaseLostError extends LockstepError {}
 
+/** The error for a run that hasn't begun its change, because another run was there first. */
+export class ConcurrentRunError extends LockstepError {}
+
 /** The error for a state that a later release has written, which must never be replaced. */
 export class NewerFormatError extends LockstepError {}
 
@@ -146,7 +149,7 @@ export class StoredState {
     if ('state' in parsed && parsed.state.lease?.holder.raw === this.#leaseHolder)
       return parsed.state
     if (this.#leaseHolder === null) {
-      throw new LockstepError(
+      throw new ConcurrentRunError(
         'IN_USE',
         `another run has just written the state in ${this.region}`,
         'Try again.',
