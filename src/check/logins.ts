@@ -3,6 +3,7 @@
 import { catchExpected, hasCode, LockstepError, Message } from '../core/errors/errors.js'
 import { rerunStep } from '../core/io/io.js'
 import { formatCluster, hsmIdsOf } from '../core/model/cluster.js'
+import { inactiveHsms } from '../core/model/cluster-health.js'
 import { findUser, type HsmUserRef, sameUser } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
 import { formatList } from '../core/text/format.js'
@@ -101,10 +102,15 @@ export async function checkLogins(
 
 /**
  * Returns the clusters to log in on. If AWS is working on a cluster, a repair couldn't change it.
- * That adds a finding, but the cluster's active HSMs are still tried, since they may work.
+ * That adds a finding, but the cluster's active HSMs are still tried, since they may work. The
+ * exception is a cold cluster that is starting, on which only a failover logs in.
  * @throws {LockstepError} `USAGE` if every HSM of a cluster is skipped
  */
-async function clustersToTry({ health, sessions }: LoginContext): Promise<ActiveCluster[]> {
+async function clustersToTry({
+  health,
+  sessions,
+  options,
+}: LoginContext): Promise<ActiveCluster[]> {
   const { members } = health.family.settings
   const { skip } = health
   const clusters = health.clusters ?? []
@@ -116,13 +122,25 @@ async function clustersToTry({ health, sessions }: LoginContext): Promise<Active
       command: health.family.command('check', { skip: skip.explicitRegions }),
     })
   }
-  const active = activeClusters(members, clusters, sessions.client.utility, skip)
+  const active = activeClusters(members, clusters, sessions.client.utility, skip).filter(
+    (cluster) => options.isFailover || !isStarting(health, cluster),
+  )
   const isChangeable =
     (await health.findings.catchAsFinding(() => requireChangeable(members, clusters, skip))) !==
     null
   // If a cluster that should be running has no HSM to try, try none. Logins on the other clusters
   // wouldn't prove that the Region works.
   return isChangeable || active.length === clusters.length ? active : []
+}
+
+/**
+ * Tells whether AWS is creating an HSM that isn't skipped in a cold cluster. A failover sets the
+ * password only after the last HSM, so until then a refusal would be a false alarm.
+ */
+function isStarting({ clusters, skip }: RegionHealth, { clusterId, role }: ActiveCluster): boolean {
+  const listed = clusters?.find((cluster) => cluster.clusterId === clusterId)
+  if (role !== 'cold' || listed === undefined) return false
+  return inactiveHsms(listed, skip).some(({ state }) => state === 'CREATE_IN_PROGRESS')
 }
 
 /**

@@ -21,6 +21,7 @@ import { toCommandResult } from '../../family/results/command-result.js'
 import type { ClusterSettings } from '../../family/settings/settings.js'
 import { includedRegions } from '../../family/settings/skip.js'
 import { storedReason, type UnfinishedChangeKind } from '../../family/state/document.js'
+import { ConcurrentRunError } from '../../family/state/stored-state.js'
 import type { BatchPlan } from '../../rotation/batch-plan.js'
 import { replanAndApply } from '../../rotation/batch-plan.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../../rotation/model/change.js'
@@ -204,10 +205,17 @@ export class FamilyFailover {
     if (readyRegions.length > 0) {
       const kind = failoverKind(readyRegions.map(({ name }) => name))
       const skip = Skip.combine([this.#skipAllExcept(readyRegions), skipLateHsms])
-      const plan = planChange(family, kind, { ...request, skip })
-      this.#addRepair(
-        await catchExpected(plan.then((change) => applyAfterStart(change, working, request))),
-      )
+      const planAndApply = async () =>
+        applyAfterStart(await planChange(family, kind, { ...request, skip }), working, request)
+      let result = await catchExpected(planAndApply())
+      // A scheduled check may have recorded the new HSMs' refusal since the plan read the state. A
+      // takeover is another error, after which this run must not take the lease back.
+      if (result instanceof ConcurrentRunError) {
+        const message = `${result.text.headline}, so lockstep plans again.`
+        family.io.report({ type: 'warning', message })
+        result = await catchExpected(planAndApply())
+      }
+      this.#addRepair(result)
     }
     await this.#checkAgain(startingRegions, Skip.combine([this.skip, skipLateHsms]))
   }

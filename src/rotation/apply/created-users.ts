@@ -56,12 +56,17 @@ export class CreatedUsers {
   }
 
   /**
-   * Tells whether applications expect a created user to have keys. They don't after an ordinary
-   * first creation, of a user that the cluster never had and that they haven't used yet.
+   * Tells whether applications expect a created user to have keys that no other step looks for. They
+   * expect none after an ordinary first creation, of a user that the cluster never had and that they
+   * haven't used yet.
    */
   #needsKeys({ goal, cluster, user }: CreatedUser): boolean {
     // Applications don't get the inactive user of `alternate`.
     if (!credentialFor([user], goal.credentials)) return false
+    // A backup may be older than the second alternating user. On a cluster that has just started from
+    // one, the run shares the other user's keys, and `shareKeysAgain` reports any that are missing.
+    if (goal.inactiveUsersToSet.some((started) => started.cluster.clusterId === cluster.clusterId))
+      return false
     if (rulesOf(this.plan.kind).isEmergency) return true
     // CloudHSM CLI can list the keys, so `checkKeysOfCreatedUsers` needn't guess.
     if (capabilitiesOf(this.plan.sessions.client.utility).listsKeys) return false

@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../../src/check/check-family.js'
 import { renderResults } from '../../../src/cli/views/command-result.js'
 import { failoverView } from '../../../src/cli/views/failover.js'
 import { renderPlans } from '../../../src/cli/views/plan.js'
@@ -11,6 +12,7 @@ import { commandsIn, expectScreen, stepText } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
 import { callNumbers } from '../../world/each-call.js'
 import {
+  A,
   AP,
   B,
   EU,
@@ -23,6 +25,7 @@ import {
 } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
 import { rotatedWorld, World } from '../../world/world.js'
+import { failBackToSource, TWO_BY_TWO } from '../outage-steps.js'
 
 const MINUTE = 60_000
 const COLD: Layout = {
@@ -315,6 +318,98 @@ describe('dr failover --start', () => {
 
   test("is a usage error for a Region that isn't cold", async () => {
     expect((await errorOf(startFailover(await rotatedWorld()).result())).code).toBe('USAGE')
+  })
+})
+
+describe('an alternating user that a failover has to create', () => {
+  async function withOldBackup(layout: Layout = {}): Promise<World> {
+    const world = await rotatedWorld({ ...COLD, alternate: true, hooks: true, ...layout })
+    world.cloud.onHsmChanged = () => world.hsms.deleteUser(INACTIVE, B)
+    return world
+  }
+
+  test("works on a cluster that has just started, with the other user's keys", async () => {
+    const world = await withOldBackup()
+    expect(await startFailover(world).result()).toMatchObject({
+      outcome: 'done',
+      regions: [{ works: true }],
+    })
+    expect(world.applicationsWork(EU)).toBe(true)
+    expect(world.hsms.hasKey(INACTIVE, EU)).toBe(true)
+  })
+
+  test('works there too if an earlier drill has verified that user', async () => {
+    const world = await withOldBackup()
+    await startFailover(world).result()
+    await failBackToSource(world)
+    world.hsms.remove(B)
+    expect((await startFailover(world).result()).outcome).toBe('done')
+    expect(world.hsms.hasKey(INACTIVE, EU)).toBe(true)
+  })
+
+  test("doesn't work there if the keys can't be shared", async () => {
+    const world = await withOldBackup()
+    world.calls.at({ name: 'shareKey' }, 'deny', 'always')
+    expect(await startFailover(world).result()).toMatchObject({
+      outcome: 'partial',
+      regions: [{ works: false }],
+    })
+  })
+
+  test('is reported on a warm standby, where it may have had keys of its own', async () => {
+    const world = await withOldBackup({ clusters: TWO_BY_TWO })
+    world.hsms.deleteUser(INACTIVE, B)
+    const { outcome, findings } = await startFailover(world, { start: [] }).result()
+    expect(world.hsms.hasKey(INACTIVE, EU)).toBe(true)
+    expect(outcome).toBe('partial')
+    expect(findings.map(({ code }) => code)).toContain('USER_CREATED')
+  })
+})
+
+describe('while AWS creates a second HSM', () => {
+  test.each([
+    ['a check tries no login on a cold cluster', B, false, 0],
+    ['a check that skips it logs in on a cold cluster', B, true, 1],
+    ['a check logs in on a warm cluster', A, false, 1],
+  ])('%s', async (_, clusterId, isSkipped, logins) => {
+    const world = await rotatedWorld(COLD)
+    world.hsms.add(B)
+    const { hsmId } = world.hsms.add(clusterId, 'CREATE_IN_PROGRESS')
+    const skip = isSkipped ? skipping(hsmId) : skipping()
+    await world.run((family) => checkFamily(family, { skip, keys: false }))
+    expect(world.calls.matching({ name: 'login', clusterId }).length).toBe(logins)
+  })
+
+  test('a failover still sees that a started cluster works', async () => {
+    const world = await rotatedWorld(COLD)
+    await startFailover(world).result()
+    world.hsms.remove(world.hsms.in(B)[1]?.hsmId ?? '')
+    world.hsms.add(B, 'CREATE_IN_PROGRESS')
+    expect((await startFailover(world, { start: [] }).result()).regions[0]?.works).toBe(true)
+  })
+})
+
+describe('after the start, a failover', () => {
+  test('plans again if a check has recorded a refusal while a person was asked', async () => {
+    const world = await rotatedWorld({ ...COLD, alternate: true, hooks: true })
+    world.cloud.onHsmChanged = () => world.hsms.deleteUser(INACTIVE, B)
+    async function confirm(): Promise<boolean> {
+      world.start(checkFamily)
+      await world.time.wait(MINUTE)
+      return true
+    }
+    expect((await startFailover(world, { confirm }).result()).outcome).toBe('done')
+    expect(world.applicationsWork(EU)).toBe(true)
+  })
+
+  test("doesn't plan again if another run has taken over", async () => {
+    const world = await rotatedWorld({ ...COLD, hooks: true })
+    world.calls.at({ name: 'before-change' }, 'suspend')
+    const first = await startFailover(world).stopped()
+    await startFailover(world).result()
+    await world.time.pass(MINUTE)
+    expect((await first.resume().result()).error?.code).toBe('IN_USE')
+    expect(world.calls.matching({ pid: first.pid, name: 'setPassword' }).length).toBe(0)
   })
 })
 
