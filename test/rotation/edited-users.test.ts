@@ -1,12 +1,15 @@
 // What happens after a family's users or its secret were edited in lockstep.yaml.
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
+import { changeView } from '../../src/cli/views/change-result.js'
+import { renderResults } from '../../src/cli/views/command-result.js'
+import { renderPlans } from '../../src/cli/views/plan.js'
 import { passwordCell } from '../../src/cli/views/status.js'
 import { Skip } from '../../src/core/model/skip.js'
 import { UTILITIES } from '../../src/core/model/utility.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { rotateIfDue } from '../../src/rotation/schedule.js'
-import { commandsIn, stepText } from '../assertions/screens.js'
+import { commandsIn, expectScreen, stepText } from '../assertions/screens.js'
 import { AP, EU, FIRST_PASSWORD, INACTIVE, type Layout, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
@@ -140,6 +143,7 @@ test.each([
   expect(world.hooks).toEqual(ONLY_RESTARTS)
   expect(plannedStops(world)).toEqual([])
   expect(world.plans.at(-1)?.notes.map(({ type }) => type)).not.toContain('switches-user')
+  expect(addedUsersInPlan(world)).toEqual([])
   expect(ALL.filter((region) => world.acceptsPublished(region))).toEqual(ALL)
 })
 
@@ -148,6 +152,31 @@ describe('adding a user', () => {
     const world = await withAddedUser()
     expect(stepText((await world.run(checkFamily)).next)).toContain(TYPE_ADDED)
     expect(stepText((await world.change('repair', giving(world))).next)).not.toContain('repair')
+  })
+
+  test('says by when its applications must read the secret, and is done all the same', async () => {
+    const world = await withAddedUser(QUARTERLY)
+    const repair = await world.change('repair', giving(world))
+    expect(repair).toMatchObject({ outcome: 'done', findings: [] })
+    expectScreen('repair-added-user.txt', [
+      ...renderPlans(world.plans.slice(-1)),
+      ...renderResults([repair], changeView()),
+    ])
+  })
+
+  test('names its secret in a resume too, but not once that is filled everywhere', async () => {
+    const world = await withAddedUser()
+    await world.change('repair', { ...giving(world), pauseBefore: EU })
+    await world.change('resume')
+    expect(addedUsersInPlan(world)).toEqual([ADDED])
+    await world.change('repair')
+    expect(addedUsersInPlan(world)).toEqual([])
+  })
+
+  test("isn't what a family's first repair does", async () => {
+    const world = new World({ secrets: 'empty' })
+    await world.change('repair', giving(world, USER))
+    expect(addedUsersInPlan(world)).toEqual([])
   })
 
   test('runs no hook in a family without a secret', async () => {
@@ -259,6 +288,10 @@ function runJob(world: World) {
 
 function failOver(world: World) {
   return world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+}
+
+function addedUsersInPlan({ plans }: World): string[] | undefined {
+  return plans.at(-1)?.notes.flatMap((note) => (note.type === 'added-user' ? note.user : []))
 }
 
 function plannedStops(world: World) {

@@ -10,10 +10,10 @@ import type { ClusterSettings } from '../../src/family/settings/settings.js'
 import { syncKeys } from '../../src/key-sync/sync-keys.js'
 import type { ChangeResult } from '../../src/rotation/model/change.js'
 import { rotateAdmins } from '../../src/rotation/rotate-admins.js'
-import { commandsIn, expectScreen, stepText } from '../assertions/screens.js'
-import { failOverFromSource } from '../dr/outage-steps.js'
+import { commandsIn, expectScreen, stepText, textOf } from '../assertions/screens.js'
+import { COLD, failBackToSource, failOverFromSource } from '../dr/outage-steps.js'
 import { skipping } from '../harness/skip.js'
-import { A, AP, B, C, EU, type Layout, US, USER } from '../world/layout.js'
+import { A, AP, B, C, EU, FIRST_PASSWORD, type Layout, US, USER } from '../world/layout.js'
 import { asFamilies, failBackOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
 
@@ -118,6 +118,33 @@ test('a plan warns before it stops a new Region whose secret works, and that has
   expect(plan?.risk?.stops).toContain(AP)
 })
 
+test.each([
+  [true, 'stop if needed'],
+  [false, 'none'],
+])('with hooks: %s, the downtime beside a new cluster is "%s", and no risk follows', async (hooks, downtime) => {
+  const world = await rotatedWithoutC(US, { hooks })
+  world.hsms.setPassword(USER, FIRST_PASSWORD, C)
+  list(world, [A, B, C])
+  await world.change('repair', { dryRun: true })
+  const screen = textOf(renderPlans(world.plans.slice(-1)))
+  expect(screen).toMatch(new RegExp(`${US} .* ${downtime}\n.* ${EU} .* none\n`))
+  const { plan } = await world.change('repair', { skip: skipping(EU) })
+  expect(plan?.risk).toBeNull()
+})
+
+test('a standby that was cold since a drill is new again, and gets the keys that it has missed', async () => {
+  const world = await rotatedWorld({ ...COLD, backupRegions: [] })
+  await failOverFromSource(world, { start: [EU] })
+  await failBackToSource(world)
+  world.hsms.remove(B)
+  world.hsms.makeKey(A, 'newer')
+  await world.change('rotate')
+  world.hsms.add(B)
+  list(world, [A, B])
+  await followSync(world, await world.change('repair'))
+  expect(world.hsms.labelsIn(B)).toContain('newer')
+})
+
 describe('a Region that was given up, and is listed again', () => {
   async function giveUpSource(layout?: Layout) {
     const world = await rotatedWithoutC(AP, layout)
@@ -184,6 +211,19 @@ describe('no cluster is new', () => {
     const world = new World()
     await world.change('rotate', { pauseBefore: EU })
     expect(newClustersOf(await world.change('resume'))).toEqual([])
+  })
+
+  test.each([
+    ['since the last rotation', []],
+    ['and the last rotation has skipped it', [US]],
+  ])('if AWS has replaced all its HSMs %s', async (_, skipped) => {
+    const world = await rotatedWorld()
+    await world.change('rotate', { skip: skipping(...skipped) })
+    for (const { hsmId } of world.hsms.in(A)) {
+      world.hsms.add(A)
+      world.hsms.remove(hsmId)
+    }
+    expect(newClustersOf(await world.change('repair'))).toEqual([])
   })
 
   test('if a failover has started it', async () => {

@@ -21,6 +21,7 @@ import type { ResultView } from './command-result.js'
 import { verdictOnBatch } from './command-result.js'
 import { errorProblem } from './errors.js'
 import { problemsOf } from './findings.js'
+import { describeAddedUser } from './plan-notes.js'
 import { CHANGE_NAMES, DELIBERATE_PAUSES, passwordCell, problemsOfStatus } from './status.js'
 
 /** How the verdict begins for each kind of change that has ended. */
@@ -65,7 +66,7 @@ export function changeView(verb = 'Rotated'): ResultView<CommandResult | ChangeR
       const isScheduled = status.dueAt && kindOf(plan) === 'rotate' && plan.hasApplications
       return isScheduled ? [`The next rotation is due on ${formatDay(status.dueAt)}.`] : []
     },
-    firstSteps: stepsToStart,
+    firstSteps: (result) => [...stepsToStart(result), ...stepsForAddedUsers(result)],
     problems(result) {
       if (!('status' in result)) return []
       const { outcome, error, status, findings, next } = result
@@ -109,6 +110,16 @@ export function stepsToStart(result: CommandResult | ChangeResult): Step[] {
   return [
     { instruction: `Start any stopped applications of ${plan.family} in ${formatList(regions)}` },
   ]
+}
+
+/** Returns a step for each added user whose secret a change has filled, with the date to meet. */
+function stepsForAddedUsers(result: CommandResult | ChangeResult): Step[] {
+  if (!wasApplied(result) || result.error) return []
+  const { dueAt } = result.status
+  const deadline = dueAt ? `, due on ${formatDay(dueAt)}` : ''
+  return result.plan.notes
+    .filter((note) => note.type === 'added-user')
+    .map((note) => ({ instruction: describeAddedUser(note) + deadline }))
 }
 
 /**

@@ -7,7 +7,12 @@ import type { CommandResult } from '../../family/results/command-result.js'
 import { describeOutsideReplicas } from '../../family/secrets/published-secret.js'
 import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
 import type { ChangeResult } from '../../rotation/model/change.js'
-import type { MissingUserNote, PlanNote, PlannedWait } from '../../rotation/model/plan-note.js'
+import type {
+  AddedUserNote,
+  MissingUserNote,
+  PlanNote,
+  PlannedWait,
+} from '../../rotation/model/plan-note.js'
 
 /** Returns a change's result as `--json` prints it: with its plan's notes and wait as sentences. */
 export function changeJson(result: CommandResult & Pick<ChangeResult, 'plan'>): object {
@@ -29,12 +34,17 @@ export function describePlannedWait({ durationMs, regions, canResumeAtOnce }: Pl
   return `${wait} "rotate resume" would finish that run's change without waiting.`
 }
 
+/** Says what a person must do for an added user, as a sentence without its period. */
+export function describeAddedUser({ user, secret }: AddedUserNote): string {
+  return `Point the applications of ${user} at the secret ${secret} before the next rotation`
+}
+
 function describeNote(note: PlanNote): string | string[] {
   switch (note.type) {
     case 'current-password-unknown':
-      return "lockstep doesn't know the current password, so you can't roll back. To allow that, rotate a single family with --current-password."
+      return "lockstep doesn't know the current password, so you can't roll back, and a failure may leave applications stopped. To allow a rollback, rotate a single family with --current-password."
     case 'asks-for-current-password':
-      return "lockstep will ask for the current password. Without it, you can't roll back."
+      return "lockstep will ask for the current password. Without it, you can't roll back, and a failure may leave applications stopped."
     case 'already-rolled-back':
       return 'You have already rolled back. This sets the same password again, and goes no further back.'
     case 'nothing-to-resume':
@@ -68,6 +78,8 @@ function describeNote(note: PlanNote): string | string[] {
       return `lockstep won't check the HSMs in ${note.region}, or copy the keys that were made there`
     case 'missing-user':
       return describeMissingUser(note)
+    case 'added-user':
+      return `${describeAddedUser(note)}.`
     case 'switches-user':
       return `Applications switch to ${note.user}, which gets access to the other user's keys`
     case 'shares-keys':

@@ -137,21 +137,27 @@ function describeRisk({ risk }: PlanSummary): Marked[] {
 }
 
 /** Chooses what the column "Downtime" says about a Region. */
-function downtimeOf(
-  change: StageRegion,
-  { hooks, password, restartsAll }: PlanSummary,
-): keyof typeof DOWNTIMES {
-  const { clusters, stops, awaitsHook, publishes, isDegraded } = change
+function downtimeOf(change: StageRegion, plan: PlanSummary): keyof typeof DOWNTIMES {
+  const { hooks, password, restartsAll } = plan
+  const { clusters, stops, awaitsHook, publishes } = change
   const canStop = hooks.includes('before-change')
   // A repair reads `--current-password` only after the plan, so it can't know which Regions have it
   // already.
   const isUnsure = password === 'current' && !restartsAll
   if (stops && canStop) return isUnsure ? 'maybe-by-hook' : 'by-hook'
-  if (isDegraded && canStop) return 'maybe-by-hook'
+  if (mayRefuse(change, plan) && canStop) return 'maybe-by-hook'
   if (awaitsHook) return 'restart'
   if (stops && clusters.length > 0) return isUnsure ? 'maybe-by-hand' : 'by-hand'
   const restarts = restartsAll || publishes.length > 0
   return restarts && hooks.includes('after-change') ? 'restart' : 'none'
+}
+
+/**
+ * Tells whether some of a Region's HSMs refuse its password, or well may. A new cluster does if its
+ * backup is older than that password, and the run then stops the whole Region.
+ */
+function mayRefuse({ region, isDegraded }: StageRegion, { notes }: PlanSummary): boolean {
+  return isDegraded || notes.some((note) => note.type === 'new-cluster' && note.region === region)
 }
 
 function passwordFacts(plan: PlanSummary): (Fact | false)[] {

@@ -46,6 +46,7 @@ function namesCostOrRisk(note: PlanNote, { stages }: PlanEffects): boolean {
     case 'nothing-to-resume':
     case 'unlisted-clones':
     case 'new-cluster':
+    case 'added-user':
     case 'shares-keys':
     case 'no-admin-rollback':
     case 'finishes-admin-rotation':

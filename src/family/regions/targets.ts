@@ -1,5 +1,5 @@
 import { LockstepError } from '../../core/errors/errors.js'
-import { activeHsms, type Cluster, formatCluster } from '../../core/model/cluster.js'
+import { activeHsms, type Cluster, formatCluster, hsmIdsOf } from '../../core/model/cluster.js'
 import { requireActive } from '../../core/model/cluster-health.js'
 import { Skip } from '../../core/model/skip.js'
 import type { UtilityName } from '../../core/model/utility.js'
@@ -99,6 +99,12 @@ export function activeClusters(
     const coversAllHsms = activeHsms(cluster, skip).length === cluster.hsms.length
     return [{ ...member, targets: [first, ...others], coversAllHsms }]
   })
+}
+
+/** Tells whether a cluster still has any of the HSMs on which a change last verified it. */
+export function hasVerifiedHsm({ state, clusterId, targets }: ActiveClusterWithState): boolean {
+  const verifiedHsmIds = state.document.clusters[clusterId]?.hsms ?? []
+  return hsmIdsOf(targets).some((hsmId) => verifiedHsmIds.includes(hsmId))
 }
 
 /** Returns those of these clusters that lockstep.yaml lists as cold, and that have HSMs now. */

@@ -40,6 +40,7 @@ export type PlanNote =
   /** A failback with `--no-keys` doesn't contact this Region's HSMs. */
   | { readonly type: 'unchecked-region'; readonly region: RegionName }
   | MissingUserNote
+  | AddedUserNote
   /** With `alternate`, applications get this user instead of the other one. */
   | { readonly type: 'switches-user'; readonly user: string }
   /** With `alternate`, applications keep this user, with whom the other one shares its keys. */
@@ -50,6 +51,13 @@ export type PlanNote =
       readonly signers: readonly RequiredSigners[]
       readonly writesPerTarget: number
     }
+
+/** A note that the change fills the `secret` of an added user, which no application can have read yet. */
+export interface AddedUserNote {
+  readonly type: 'added-user'
+  readonly user: string
+  readonly secret: string
+}
 
 /** A note that some of a cluster's targets lack a user whose password is to be set. */
 export interface MissingUserNote {

@@ -1,9 +1,8 @@
-import { hsmIdsOf } from '../../core/model/cluster.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
 import { hasRefused } from '../../family/logins/login.js'
 import { publishedCredentials } from '../../family/regions/region.js'
-import type { ActiveClusterWithState } from '../../family/regions/targets.js'
+import { type ActiveClusterWithState, hasVerifiedHsm } from '../../family/regions/targets.js'
 import { credentialFor, credentialsOf } from '../../family/secrets/credentials.js'
 import { userRecord } from '../../family/state/document.js'
 import { generationById } from '../../family/state/history.js'
@@ -59,12 +58,9 @@ export function inactiveUsersToSet(
  * Tells whether a cluster has probably started from a backup: the state has verified none of its
  * present HSMs, and the cluster is listed as cold, or this user's password there is unknown.
  */
-function isFromBackup(
-  { state, clusterId, role, targets }: ActiveClusterWithState,
-  user: HsmUserRef,
-): boolean {
-  const verifiedHsmIds = state.document.clusters[clusterId]?.hsms ?? []
-  if (hsmIdsOf(targets).some((hsmId) => verifiedHsmIds.includes(hsmId))) return false
+function isFromBackup(cluster: ActiveClusterWithState, user: HsmUserRef): boolean {
+  const { state, clusterId, role } = cluster
+  if (hasVerifiedHsm(cluster)) return false
   // A cluster that was never cold keeps its passwords, even if AWS has replaced all its HSMs.
   return role === 'cold' || userRecord(state.document, clusterId, user).generation === null
 }

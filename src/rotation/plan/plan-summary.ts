@@ -18,6 +18,7 @@ import {
   credentialsOf,
   includesCredentials,
 } from '../../family/secrets/credentials.js'
+import { secretOfUser } from '../../family/settings/settings.js'
 import { rulesOfLastDecision } from '../../family/state/decisions.js'
 import {
   desiredGeneration,
@@ -229,6 +230,7 @@ async function collectNotes(
     ),
     ...changedRegions.flatMap((regionPlan) => notesOnRegion(plan, regionPlan)),
     ...notesOnFormerSecrets(plan, changedRegions),
+    ...notesOnAddedUsers(plan, changedRegions),
     ...(await notesOnUnlistedClones(plan)),
     ...notesOnKeys(plan, changedRegions),
     ...notesOnSigners(regionsToWrite(plan)),
@@ -297,6 +299,25 @@ function notesOnFormerSecrets({ family }: Plan, changedRegions: readonly RegionP
   const regions = changedRegions.map(({ region }) => region)
   const names = formerSecretsOf(family.settings, regions)
   return names.length > 0 ? [{ type: 'former-secrets', names }] : []
+}
+
+/** Returns a note for each user who was added since the last rotation, and whose secret is empty. */
+function notesOnAddedUsers(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNote[] {
+  const { settings } = plan.family
+  const history = storedHistory(plan)
+  const baseline =
+    history.decisions.findLast(({ kind }) => kind !== 'adopt') ?? history.decisions[0]
+  const generation = generationById(history, baseline?.generation)
+  if (!generation || settings.alternate || rulesOf(plan.kind).password !== 'stored') return []
+  const earlier = credentialsOf(settings, generation)
+  const addedUsers = settings.users.filter((user) => !credentialFor([user], earlier))
+  return addedUsers.flatMap((user) => {
+    const unfilled = changedRegions.find(
+      ({ region }) => !credentialFor([user], publishedCredentials(settings, region)),
+    )
+    const secret = unfilled && secretOfUser(settings, unfilled.region.name, user)
+    return secret ? { type: 'added-user', user: user.name, secret } : []
+  })
 }
 
 function notesOnSigners(regions: readonly RegionPlan[]): PlanNote[] {
