@@ -45,6 +45,17 @@ testWith(PROGRAMS, 'the recipe for ECS waits until hundreds of tasks have draine
   expect(await Promise.all(REGIONS.map(readCount))).toEqual([250, 2])
 })
 
+testWith(
+  PROGRAMS,
+  'the recipe for ECS fails if its deployment is rolled back to healthy tasks',
+  async () => {
+    await using fixture = await RecipeFixture.open(blockOf('ECS', 'yaml'))
+    const { tasks } = await addEcs(fixture)
+    tasks['us-east-1'].rollsBack = true
+    expect(await fixture.runHook('after-change')).toContain('rolled back')
+  },
+)
+
 testWith(PROGRAMS, 'the recipe for ECS fails if its tasks never stop', async () => {
   await using fixture = await RecipeFixture.open(blockOf('ECS', 'yaml'))
   const { tasks } = await addEcs(fixture)
@@ -167,9 +178,20 @@ async function addEcs(fixture: RecipeFixture, counts = { 'us-east-1': 2, 'eu-wes
     if (action === 'ListTasks') return tasks[region].list(input)
     if (action === 'DescribeTasks') return tasks[region].describe(input)
     const output = await call(region, service, action, input)
-    if (action === 'UpdateService') await tasks[region].update(input)
-    // As in ECS, tasks that drain aren't counted.
-    for (const described of output.services ?? []) described.runningCount = described.desiredCount
+    const { deployments } = tasks[region]
+    if (action === 'UpdateService') {
+      const earlier = { id: `ecs-svc/${deployments.primary}`, status: 'ACTIVE' }
+      await tasks[region].update(input)
+      output.service.deployments = [
+        { id: `ecs-svc/${deployments.begun}`, status: 'PRIMARY' },
+        earlier,
+      ]
+    }
+    for (const described of output.services ?? []) {
+      // As in ECS, tasks that drain aren't counted.
+      described.runningCount = described.desiredCount
+      described.deployments = [{ id: `ecs-svc/${deployments.primary}`, status: 'PRIMARY' }]
+    }
     return output
   }
 

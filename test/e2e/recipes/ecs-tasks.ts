@@ -14,6 +14,10 @@ export class EcsTasks {
    * minutes.
    */
   waitsThatGiveUp = 0
+  /** Whether the circuit breaker rolls each new deployment back, so that the earlier tasks go on. */
+  rollsBack = false
+  /** The IDs of the deployment that was begun last, and of the one that has ended up as primary. */
+  readonly deployments = { begun: 1, primary: 1 }
   #tasks: { taskArn: string; desiredStatus: string; lastStatus: string }[] = []
   #desiredCount = 0
 
@@ -27,6 +31,11 @@ export class EcsTasks {
 
   /** Drains or replaces the tasks, as ECS does after an UpdateService. */
   async update(input: { desiredCount: number; forceNewDeployment?: boolean }): Promise<void> {
+    if (input.forceNewDeployment) {
+      this.deployments.begun += 1
+      if (this.rollsBack) return
+      this.deployments.primary = this.deployments.begun
+    }
     if (input.desiredCount === 0) {
       this.#desiredCount = 0
       // The scheduler takes a while, so only every other task begins to drain at once.

@@ -76,9 +76,12 @@ export class KubeCluster implements AsyncDisposable {
     const externalSecret = await api.call('POST', EXTERNAL_SECRETS, manifest?.toJS())
     await this.writePin(OLD_PIN)
     await api.call('POST', PODS, POD)
-    // Scaling down doesn't delete a pod that was evicted.
-    await api.call('POST', PODS, { ...POD, metadata: { ...POD.metadata, name: 'evicted' } })
-    await api.call('PATCH', `${PODS}/evicted/status`, { status: { phase: 'Failed' } })
+    // Scaling down doesn't delete a pod that has finished, as after an eviction.
+    for (const phase of ['Failed', 'Succeeded']) {
+      const name = phase.toLowerCase()
+      await api.call('POST', PODS, { ...POD, metadata: { ...POD.metadata, name } })
+      await api.call('PATCH', `${PODS}/${name}/status`, { status: { phase } })
+    }
     const created: WatchedObject = await api.call('POST', DEPLOYMENTS, {
       metadata: { name: 'signer' },
       spec: { replicas, selector: { matchLabels: POD.metadata.labels }, template: POD },
@@ -125,6 +128,11 @@ export class KubeCluster implements AsyncDisposable {
   async scale(replicas: number): Promise<void> {
     if (replicas === 0) await this.api.call('DELETE', `${PODS}/signer`)
     await this.api.call('PATCH', `${DEPLOYMENTS}/signer`, { spec: { replicas } })
+  }
+
+  /** Pauses the Deployment's rollouts, as `kubectl rollout pause` does. */
+  async pause(): Promise<void> {
+    await this.api.call('PATCH', `${DEPLOYMENTS}/signer`, { spec: { paused: true } })
   }
 
   /** Sets the annotation in which the recipe saves the number of replicas. Null removes it. */

@@ -125,6 +125,23 @@ testWith(PROGRAMS, "the recipe for a Secret keeps a Region's number of replicas"
   })
 })
 
+testWith(
+  PROGRAMS,
+  'the recipe for a Secret restarts running pods, and scales a paused Deployment up',
+  async () => {
+    await using fixture = await RecipeFixture.open(variationOf(WITH_SECRET, WITH_SECRET))
+    await using clusters = await deploy(fixture, parse(COPY_RULES))
+    const running = fixture.signers['us-east-1']
+    expect(await fixture.runHook('after-change')).toBeNull()
+    expect(running.isLoggedIn).toBe(false)
+
+    expect(await fixture.runHook('before-change')).toBeNull()
+    await clusters['us-east-1'].pause()
+    expect(await fixture.runHook('after-change')).toBeNull()
+    expect(fixture.signers['us-east-1'].isLoggedIn).toBe(true)
+  },
+)
+
 testWith(PROGRAMS, 'the recipe for a Secret takes only digits from its annotation', async () => {
   await using fixture = await RecipeFixture.open(variationOf(WITH_SECRET, WITH_SECRET))
   await using clusters = await deploy(fixture, parse(COPY_RULES))
