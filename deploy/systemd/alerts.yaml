@@ -58,6 +58,15 @@ groups:
           summary: "The keys of {{ $labels.family }} differ between HSMs, or couldn't be listed"
           description: 'To see which, run: lockstep check {{ $labels.family }}'
 
+      # Jobs give way to a run that a person has forgotten. A job's own run ends after six hours.
+      - alert: LockstepChangeOpen
+        expr: last_over_time(max by (family) (lockstep_rotation_open)[1d:1m]) == 1
+        for: 7h
+        labels: { severity: warning }
+        annotations:
+          summary: 'A change of {{ $labels.family }} has been running or paused for seven hours'
+          description: 'To see what to do, run: lockstep status {{ $labels.family }}'
+
       - alert: LockstepFailedOver
         expr: last_over_time(max by (family) (lockstep_failover_age_seconds)[1d:1m]) >= 24 * 3600
         labels: { severity: warning }

@@ -79,6 +79,15 @@ spec:
             summary: "The keys of {{ $family }} differ between HSMs, or couldn't be listed"
             description: 'To see which, run: lockstep check {{ $family }}'
 
+        # Jobs give way to a run that a person has forgotten. A job's own run ends after six hours.
+        - alert: LockstepChangeOpen
+          expr: last_over_time(max by (family) (lockstep_rotation_open{{ $own }})[1d:1m]) == 1
+          for: 7h
+          labels: {{ toJson $warning }}
+          annotations:
+            summary: 'A change of {{ $family }} has been running or paused for seven hours'
+            description: 'To see what to do, run: lockstep status {{ $family }}'
+
         - alert: LockstepFailedOver
           expr: last_over_time(max by (family) (lockstep_failover_age_seconds{{ $own }})[1d:1m]) >= 24 * 3600
           labels: {{ toJson $warning }}

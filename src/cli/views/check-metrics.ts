@@ -92,7 +92,9 @@ function measureFamily(check: FamilyCheck, checkedAt: string): MetricValues {
   if (password === null) return values
   values.PasswordAge = toEpochSeconds(checkedAt) - toEpochSeconds(password.createdAt)
   values.Overdue = Number(codes.includes('OVERDUE'))
-  values.RotationOpen = Number(codes.includes('UNFINISHED_CHANGE'))
+  // A run that waits at a prompt has its leases, although it hasn't recorded a change yet.
+  const isRunning = findings.some(({ code, severity }) => code === 'IN_USE' && severity !== 'note')
+  values.RotationOpen = Number(isRunning || codes.includes('UNFINISHED_CHANGE'))
   if (password.dueAt !== null)
     values.RotationInterval = toEpochSeconds(password.dueAt) - toEpochSeconds(password.createdAt)
   return values

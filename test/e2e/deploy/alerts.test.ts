@@ -9,7 +9,7 @@ import { tempFolders } from '../../harness/temp-folder.js'
 import { renderChart, WITH_ALERTS } from './chart.js'
 import { readDeployFile, runTool } from './job.js'
 
-/** The minute in which every case ends. */
+/** The minute in which a case ends, unless it has its own `end`. */
 const END = 150
 const RELEASE = 'helm_namespace="default",helm_release="lockstep"'
 const CHECKED = checkSeries('check_timestamp_seconds')
@@ -20,6 +20,7 @@ const NEW_POD = 'pod="new"'
  * The values of some series, and all that must fire, each from one minute to another without a gap.
  */
 interface AlertCase {
+  readonly end?: number
   readonly series: Record<string, string>
   readonly fires: [alert: string, severity: 'critical' | 'warning', from: number, to: number][]
 }
@@ -66,6 +67,16 @@ const CHECK_CASES: Record<string, AlertCase> = {
       ['LockstepNotWorking', 'critical', 0, 59],
       ['LockstepStopped', 'critical', 37, 59],
     ],
+  },
+  'a change that is open for seven hours warns, until it has ended': {
+    series: { [checkSeries('rotation_open')]: '1x449 0x30' },
+    fires: [['LockstepChangeOpen', 'warning', 420, 449]],
+    end: 480,
+  },
+  'a job that takes all of its six hours fires nothing': {
+    series: { [checkSeries('rotation_open')]: '1x389 0x90' },
+    fires: [],
+    end: 480,
   },
   'a failover warns after a day, until the failback': {
     series: { [checkSeries('failover_age_seconds')]: '85000x29 86800x29 0x90' },
@@ -229,7 +240,7 @@ function unitSeries(job: string, state: string): string {
  * Checks that exactly a case's alerts fire. Unless its series say otherwise, the checks report on
  * time.
  */
-async function expectToFire(rules: object, { series, fires }: AlertCase): Promise<void> {
+async function expectToFire(rules: object, { series, fires, end = END }: AlertCase): Promise<void> {
   /**
    * Returns a query for promtool that expects one value for each alert. If an alert had changed its
    * labels midway, each part would be shorter than the whole.
@@ -237,7 +248,7 @@ async function expectToFire(rules: object, { series, fires }: AlertCase): Promis
   function query(expr: string, valueFor: (from: number, to: number) => number) {
     return {
       expr: `max by (alertname, severity) (${expr})`,
-      eval_time: `${END}m`,
+      eval_time: `${end}m`,
       exp_samples: fires.map(([alert, severity, from, to]) => ({
         labels: `{alertname="${alert}",severity="${severity}"}`,
         value: valueFor(from, to),
@@ -245,7 +256,7 @@ async function expectToFire(rules: object, { series, fires }: AlertCase): Promis
     }
   }
   const firing = 'ALERTS{alertstate="firing"}'
-  const input = Object.entries({ [CHECKED]: `0+60x${END}`, ...series })
+  const input = Object.entries({ [CHECKED]: `0+60x${end}`, ...series })
   const test = {
     interval: '1m',
     input_series: input.map(([name, values]) => ({ series: name, values })),
