@@ -63,7 +63,14 @@ export async function notify(
   )
 }
 
-function severityOf(notice: Notice, isWatched: boolean): Notification['severity'] {
+/**
+ * Returns `critical` if a notice should page a person, and otherwise `info`.
+ * @param isWatched whether a person sees the result anyway
+ */
+export function severityOf(
+  notice: Omit<Notice, 'lines'>,
+  isWatched: boolean,
+): Notification['severity'] {
   const { outcome, code, wasTakenOver } = notice
   // Another run was quicker and reports for itself, or a person has asked for the pause.
   if ((code === 'IN_USE' && !wasTakenOver) || code === 'PAUSE_REQUESTED') return 'info'
