@@ -141,7 +141,7 @@ export const familySchema = z.strictObject({
   every: duration
     .refine((ms) => ms > 0, "can't be zero")
     .optional()
-    .describe('How old a password may get, such as `90d`.'),
+    .describe('How old a password may get, such as `90d`. With `alternate`, it gets twice as old.'),
   notify: z
     .array(receiver)
     .optional()
