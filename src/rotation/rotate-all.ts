@@ -4,7 +4,6 @@
 import {
   catchExpected,
   LockstepError,
-  Message,
   throwIfInterrupted,
   withoutErrors,
 } from '../core/errors/errors.js'
@@ -38,7 +37,7 @@ import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import type { ChangeRequest, ChangeResult } from './model/change.js'
 import { planChange, resultWithoutChange, runChange } from './run-change.js'
-import { findDueChange, runDueChange } from './schedule.js'
+import { findDueChange, runDueChange, stepAfterGivingWay } from './schedule.js'
 
 /** One family's result. It's only a `CommandResult` if the family has failed, or needed no run. */
 type FamilyResult = CommandResult | ChangeResult
@@ -212,19 +211,15 @@ async function resultIfHeldBack(
   holds: Holds,
 ): Promise<ChangeResult | null> {
   const ofOthers = [...holds].flatMap(([other, hold]) => (other === family ? [] : hold))
+  // Giving way comes first. The other run may be a job, which reports any other hold itself.
   const hold = ofOthers.find(({ isInUse }) => isInUse) ?? ofOthers[0]
   if (hold === undefined) return null
   const { allRegions, skip } = await readFamily(family, requestedSkip)
   const result = resultWithoutChange(family, allRegions, 'blocked', skip)
   // A family that is in trouble itself may go on, unless it has failed over to Regions that work.
   if (reasonToHold(result.status) !== null) return null
-  if (hold.isInUse) {
-    const message = new Message(
-      `not begun, because ${hold.reason}`,
-      'The next job rotates whatever is still due.',
-    )
-    throw new ConcurrentRunError('IN_USE', message)
-  }
+  if (hold.isInUse)
+    throw new ConcurrentRunError('IN_USE', `not begun, because ${hold.reason}`, hold.next)
 
   // A command that names this family wouldn't wait for the others. So its only safe step is a
   // resume of all, and that helps only if it also ends every hold.
@@ -233,7 +228,7 @@ async function resultIfHeldBack(
   return { ...result, reason: hold.reason, next }
 }
 
-/** Reads every family, and returns the holds that are due to other runs, in the file's order. */
+/** Reads every family, and returns the holds that other runs have caused, in the file's order. */
 async function readHolds(families: Families, isJob = false): Promise<Holds> {
   const outcomes = await families.readEach(async (family, skip) => {
     const hold = await readHold(family, skip, isJob)
@@ -257,7 +252,11 @@ async function readHold(
   const status = computeStatus(family, allRegions, skip)
   // This comes first, since a healthy run also has stopped applications while it's in a stage.
   if (isJob && status.regions.some(({ inUse }) => inUse))
-    return { reason: `another run is working on ${settings.name}`, next: null, isInUse: true }
+    return {
+      reason: `another run is working on ${settings.name}`,
+      next: stepAfterGivingWay(family),
+      isInUse: true,
+    }
   const lost = readableRegions(allRegions).filter(({ name }) => skip.lost.includes(name))
   const reason = reasonToHold(status) ?? reasonToHoldInOutage(settings.name, lost)
   return reason === null ? null : { reason, next: nextStep(family, allRegions, skip) }

@@ -101,7 +101,7 @@ export async function findDueChange(family: FamilyContext): Promise<DueChange | 
     const explanation = `it's failed over from ${formatList(status.outage?.lost ?? skip.lost)}`
     return withoutChange('on-hold', explanation)
   }
-  requireReadableAndUnleased(status, next, family.clock.now())
+  requireReadableAndUnleased(family, status, next)
   const states = readableRegions(allRegions).map(({ state }) => state.document)
   const attempts = Math.max(...states.map((state) => state.attempts))
   const isResuming = states.some(isUnfinished)
@@ -141,6 +141,14 @@ export async function runDueChange(
   return { ...resultWithoutChange(family, allRegions, 'blocked'), ...objection }
 }
 
+/**
+ * Returns a job's step for a family whose lease another run has. That run is usually another
+ * Region's healthy job, so the step offers no takeover.
+ */
+export function stepAfterGivingWay(family: FamilyContext): Step {
+  return { instruction: 'See how far the other run has got:', command: family.command('status') }
+}
+
 /** Returns why a job must not apply a plan, and what a person should do. Null if it may. */
 function findObjection(
   { family, allRegions, summary: { risk, notes } }: PlannedChange,
@@ -173,25 +181,25 @@ function findObjection(
  * killed run's lease before it has expired.
  */
 function requireReadableAndUnleased(
-  { family, regions }: Status,
+  family: FamilyContext,
+  { family: name, regions }: Status,
   next: Step | null,
-  now: number,
 ): void {
   for (const { error, inUse, killed } of regions) {
     if (error) throw new LockstepError(error.code, error.text, next)
-    if (killed && unlessExpired(killed, now)) {
+    if (killed && unlessExpired(killed, family.clock.now())) {
       const message = new Message(
-        `a run of ${family} was killed (${killed.holder})`,
+        `a run of ${name} was killed (${killed.holder})`,
         `A job can go on after ${formatMinute(killed.until)}.`,
       )
       throw new LockstepError('IN_USE', message, next)
     }
     if (inUse) {
       const message = new Message(
-        `${family} is in use by ${inUse.holder}`,
+        `${name} is in use by ${inUse.holder}`,
         `If that run was killed, a job can go on after ${formatMinute(inUse.until)}.`,
       )
-      throw new ConcurrentRunError('IN_USE', message, next)
+      throw new ConcurrentRunError('IN_USE', message, stepAfterGivingWay(family))
     }
   }
 }

@@ -119,12 +119,36 @@ describe('a broken after-change', () => {
 describe('while another run is in a hook', () => {
   test("a job begins no family, and its screen doesn't call that a failure", async () => {
     const { run, hangInHook, changedUsers } = await dueFamilies()
+    await run(JOB, ['a'])
     await hangInHook('b')
     const results = await run(JOB)
     expect(exitCodeFor(aggregateResults(results))).toBe(5)
-    expect(changedUsers()).toEqual(['b'])
+    expect(changedUsers()).toEqual(['a', 'b'])
     const screen = textOf(renderResults(results, changeView()))
     expectScreen('rotate-all-in-use.txt', screen.replace(/(?<=in use by ).*/, 'HOLDER'))
+  })
+
+  test('a job with only that family says so too, and so does its notification', async () => {
+    const { run, hangInHook } = await dueFamilies()
+    await hangInHook('a')
+    const results = await run(JOB, ['a'])
+    const lines = renderResults(results, changeView())
+    expect(textOf(lines)).toMatch(/^! .*Another run/)
+    expect(results.map((result) => resultNotice(result, changeView()))).toEqual([
+      { outcome: 'failed', code: 'IN_USE', lines },
+    ])
+  })
+
+  test('a family that waits for a person still fails the job, and gets the step', async () => {
+    const { run, breakHook, hangInHook } = await dueFamilies()
+    const mend = breakHook()
+    await run({}, ['a'])
+    mend()
+    await hangInHook('b')
+    const results = await run(JOB)
+    expect(codesOf(results)).toEqual(['blocked', 'IN_USE', 'IN_USE'])
+    expect(textOf(renderResults(results, changeView()))).toMatch(/^✖/)
+    expect(stepsOf(results)[0]).toBe('lockstep rotate resume a')
   })
 
   test('a job still resumes a family that is stopped', async () => {

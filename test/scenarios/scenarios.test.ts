@@ -25,7 +25,10 @@ test(`in ${USERS_SCENARIOS} random scenarios, the steps of the users commands en
 })
 
 test('the checker credits both of two failovers that write the same outage', async () => {
-  expect((await playScenario(800326)).violation).toBeNull()
+  const { violation, lines } = await playScenario(800326)
+  const twoAtOnce = /^( *[\d.]+) +run \d+: lockstep failover .*\n\1 +run \d+: lockstep failover /m
+  expect(lines.join('\n')).toMatch(twoAtOnce)
+  expect(violation).toBeNull()
 })
 
 test('a seed gives the same scenario each time', async () => {

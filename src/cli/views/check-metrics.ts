@@ -92,7 +92,8 @@ function measureFamily(check: FamilyCheck, checkedAt: string): MetricValues {
   if (password === null) return values
   values.PasswordAge = toEpochSeconds(checkedAt) - toEpochSeconds(password.createdAt)
   values.Overdue = Number(codes.includes('OVERDUE'))
-  // A run that waits at a prompt has its leases, although it hasn't recorded a change yet.
+  // A run that waits at a prompt has its leases, although it hasn't recorded a change yet. If
+  // `IN_USE` is only a note, its run was killed.
   const isRunning = findings.some(({ code, severity }) => code === 'IN_USE' && severity !== 'note')
   values.RotationOpen = Number(isRunning || codes.includes('UNFINISHED_CHANGE'))
   if (password.dueAt !== null)

@@ -52,7 +52,8 @@ export function renderResults<Result extends CommandResult>(
 ): Block[] {
   if (!results.some(wentBeyondPlan)) return []
   const [onlyResult] = results.length === 1 ? results : []
-  if (onlyResult instanceof FailedResult) return renderError(onlyResult.error)
+  if (onlyResult instanceof FailedResult && !gaveWay(onlyResult))
+    return renderError(onlyResult.error)
 
   const nonFailures = results.filter(
     (result): result is Result => !(result instanceof FailedResult),
@@ -73,7 +74,8 @@ export function renderResults<Result extends CommandResult>(
   return paragraphs(
     new Headline(tone, text),
     hasNews &&
-      ((onlyResult && view.details?.(onlyResult)) ?? new Table(['Family', ...view.columns], rows)),
+      ((onlyResult && first && view.details?.(first)) ??
+        new Table(['Family', ...view.columns], rows)),
     listProblems(results, (result) =>
       result instanceof FailedResult ? [failureProblem(result)] : view.problems(result),
     ),
@@ -91,7 +93,7 @@ function gaveWay(result: CommandResult): boolean {
 
 /** Rewords a verdict, so that the families that gave way to another run don't count as failures. */
 function verdictAfterGivingWay(results: readonly CommandResult[], { text }: Verdict): Verdict {
-  const hasFailure = results.some((result) => result.error && !gaveWay(result))
+  const hasFailure = results.some((result) => exitCodeFor(result) && !gaveWay(result))
   const effect = results.some(({ changed }) => changed) ? text : 'Changed nothing'
   return { tone: hasFailure ? 'failed' : 'warning', text: `${effect}. Another run is at work.` }
 }
@@ -131,7 +133,7 @@ export function resultNotice<Result extends CommandResult>(
   result: Result | FailedResult,
   view: ResultView<Result>,
 ): NoticeView | null {
-  if (result instanceof FailedResult) return failureNotice(result.error)
+  if (result instanceof FailedResult && !gaveWay(result)) return failureNotice(result.error)
   const { outcome, error, findings } = result
   if (!OUTCOMES[outcome].notifies) return null
   const cause = error ?? findings.find(({ severity }) => severity !== 'note')

@@ -16,7 +16,10 @@ import {
 /** The error for a run whose lease another run has taken. */
 export class LeaseLostError extends LockstepError {}
 
-/** The error for a run that hasn't begun its change, because another run was there first. */
+/**
+ * The error for a job that gives way to another run, and for any run that loses the race for a lease.
+ * Both happen in healthy use, before an HSM has changed, so it's safe to try again later.
+ */
 export class ConcurrentRunError extends LockstepError {}
 
 /** The error for a state that a later release has written, which must never be replaced. */

@@ -25,7 +25,8 @@ export function newClustersOf(plan: Plan): ActiveClusterWithState[] {
       if (state.damage || (role === 'cold' && request.skip.lost.length > 0)) return false
       const verifiedAt = state.document.clusters[clusterId]?.verifiedAt
       if (!verifiedAt) return true
-      // AWS may also replace every HSM of a running cluster, but no decision ends without that one.
+      // New HSMs alone prove nothing, since AWS also replaces those of a running cluster. But a change
+      // must verify every running cluster before it ends, so one that it hasn't verified was cold.
       const wasCold = !hasVerifiedHsm(cluster) && lastEnded.at > verifiedAt
       return (
         wasCold ||

@@ -305,6 +305,8 @@ function notesOnFormerSecrets({ family }: Plan, changedRegions: readonly RegionP
 function notesOnAddedUsers(plan: Plan, changedRegions: readonly RegionPlan[]): PlanNote[] {
   const { settings } = plan.family
   const history = storedHistory(plan)
+  // Adding a user adopts its password. So the users from before are those of the last rotation or
+  // rollback, or else those with which the family began.
   const baseline =
     history.decisions.findLast(({ kind }) => kind !== 'adopt') ?? history.decisions[0]
   const generation = generationById(history, baseline?.generation)
