@@ -202,7 +202,7 @@ testWith(
     const selectors: string[] = [production, staging]
       .flatMap(({ rule }) => rule.spec.groups[0].rules)
       .flatMap(({ expr }) => expr.match(/lockstep_\w+\{[^}]*/g) ?? [])
-    expect(new Set(selectors).size).toBe(14)
+    expect(new Set(selectors).size).toBe(16)
     for (const selector of selectors)
       expect(metrics).toContain(selector.replace('{', '{family="payments",').replace(' ', ''))
   },
