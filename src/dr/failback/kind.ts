@@ -6,7 +6,10 @@
 // the returning Region can fail back without a route to the others.
 
 import { LockstepError } from '../../core/errors/errors.js'
-import type { Step } from '../../core/steps/step.js'
+import type { RegionName } from '../../core/ids.js'
+import { formatCommand } from '../../core/steps/command.js'
+import { NO_GLOBAL_FLAGS } from '../../core/steps/global-flags.js'
+import { joinSteps, type Step } from '../../core/steps/step.js'
 import type { FailbackAction } from '../../family/next-step/advice.js'
 import { toStep } from '../../family/next-step/to-step.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
@@ -79,8 +82,12 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
       const otherRegions = context.regions.filter(({ region }) => region.name !== name)
       return familyNextStep({ ...context, regions: otherRegions })
     },
-    remedyForMissingRoute: (context, listed, desiredPasswords) =>
-      remedyForMissingRoute(context, listed, desiredPasswords, options),
+    remedyForMissingRoute: (context, listed, desiredPasswords, ifDown) => {
+      const { name } = listed.region
+      if (rejoin.returning.includes(name)) return stepOnAnotherHost(context, name, ifDown)
+      if (!isNeededOnlyForKeys(context, listed, desiredPasswords, options)) return null
+      return joinSteps(stepWithoutKeys(context, name, action), ifDown)
+    },
     chooseAdvice: adviceAfterFailback,
     // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
     rerunAfterPause: { kind: 'failback', action },
@@ -135,17 +142,31 @@ function isNeededOnlyForKeys(
   )
 }
 
-/** Suggests another host for a returning Region, and `--no-keys` for another one if that would help. */
-function remedyForMissingRoute(
-  context: ChangeContext,
-  listed: RegionWithUsers,
-  desiredPasswords: DesiredPasswords,
-  options: FailbackOptions,
+/**
+ * Suggests a host that reaches a returning Region. If `ifDown` is only to fail back later, one
+ * instruction serves for both.
+ */
+function stepOnAnotherHost(
+  { family, request }: ChangeContext,
+  name: RegionName,
+  ifDown: Step | null,
 ): Step | null {
-  const { name } = listed.region
-  if (options.rejoin.returning.includes(name))
-    return { instruction: `If you have no route to ${name}, fail back on a host there.` }
-  if (!isNeededOnlyForKeys(context, listed, desiredPasswords, options)) return null
-  const action: FailbackAction = { ...options.action, withoutKeys: true, onlyThisFamily: true }
-  return toStep({ action, reason: { type: 'if-no-route', names: [name] } }, context.family)
+  const sentence = `Before applications start in ${name}, fail back on a host that reaches its HSMs, and take any --out file along`
+  const failback = family.command('dr failback', { skip: request.skip.flagValues })
+  const isSame =
+    ifDown?.command &&
+    formatCommand(ifDown.command, NO_GLOBAL_FLAGS) === formatCommand(failback, NO_GLOBAL_FLAGS)
+  return isSame
+    ? { ...ifDown, instruction: `${sentence}:` }
+    : joinSteps({ instruction: `${sentence}.` }, ifDown)
+}
+
+/** Suggests `--no-keys`, with which the failback needs no route to this Region. */
+function stepWithoutKeys(
+  { family }: ChangeContext,
+  name: RegionName,
+  failback: FailbackAction,
+): Step {
+  const action = { ...failback, withoutKeys: true, onlyThisFamily: true }
+  return toStep({ action, reason: { type: 'if-no-route', names: [name] } }, family)
 }

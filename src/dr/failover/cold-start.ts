@@ -109,10 +109,12 @@ async function createHsm(
     return hsmId
   } catch (error) {
     const failure = awsError(error, `CreateHsm for ${clusterId}`, member)
-    if (failure.code !== 'AWS_DENIED' || !member.roleArn?.endsWith('/lockstep-rotate'))
-      throw failure
+    if (failure.code !== 'AWS_DENIED') throw failure
     // The Terraform module keeps this permission from that role, because the jobs assume it too.
-    throw failure.appendRemedy('To create HSMs, add --role-name lockstep-recovery.')
+    const instruction = member.roleArn?.endsWith('/lockstep-rotate')
+      ? 'To use a role that may create HSMs, add --role-name lockstep-recovery.'
+      : 'To use a role that may create HSMs, add --profile, or --role-name if lockstep.yaml has a role-arn.'
+    throw failure.withRemedy({ instruction })
   }
 }
 

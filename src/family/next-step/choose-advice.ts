@@ -112,19 +112,17 @@ function adviceForUnreachableRegion(inputs: AdviceInputs): Advice | null {
     neededChange && (changeOutcome || isStuck) ? withoutAlternative(neededChange) : undefined
   const lost = [...skip.regions, ...unreachable]
   if (lost.length === family.settings.regions.length) {
-    return withPrecondition(
-      returned.length > 0
-        ? { type: 'serving-regions-answer', names: unreachable }
-        : 'network-checked',
-      ifNotLost ?? adviseRecheck(inputs),
-    )
+    if (returned.length === 0)
+      return withPrecondition('network-checked', ifNotLost ?? adviseRecheck(inputs))
+    return {
+      ...adviseRecheck(inputs),
+      reason: { type: 'serving-regions-unreachable', names: unreachable },
+    }
   }
+  const isLeftover = lost.every((name) => isLeftoverStandby(inputs, name))
   return {
     action: { type: 'dr failover', lost },
-    reason: { type: 'if-lost', names: lost },
-    ...(lost.every((name) => isLeftoverStandby(inputs, name)) && {
-      preconditions: [{ type: 'if-no-peering', names: lost }],
-    }),
+    reason: { type: isLeftover ? 'leftover-standby' : 'if-lost', names: lost },
     alternative: ifNotLost,
   }
 }

@@ -89,6 +89,8 @@ export type Reason =
       | 'if-lost'
       | 'if-also-lost'
       | 'if-no-route'
+      | 'serving-regions-unreachable'
+      | 'leftover-standby'
       | 'lost'
       | 'returned'
       | 'no-longer-named'
@@ -105,7 +107,7 @@ export type Precondition =
   | 'secret-checked'
   | 'other-run-ended'
   | 'other-run-ended-or-killed'
-  | Named<'regions-usable' | 'serving-regions-answer' | 'applications-moved' | 'if-no-peering'>
+  | Named<'regions-usable' | 'applications-moved'>
   | Named<'keys-by-hand'>
   | Verbatim
 
@@ -126,6 +128,7 @@ function formatReason(reason: Reason): string {
   if ('text' in reason) return reason.text
   const names = formatList(reason.names)
   const isOrAre = reason.names.length > 1 ? 'are' : 'is'
+  const itOrThem = reason.names.length > 1 ? 'them' : 'it'
   switch (reason.type) {
     case 'if-lost':
       // A failover asks nothing unless it must change an HSM, so its step says what it does.
@@ -134,6 +137,10 @@ function formatReason(reason: Reason): string {
       return `If you have lost ${names} too, fail over from there as well:`
     case 'if-no-route':
       return `If you have no route to ${names}, add --no-keys. Keys made in the outage then stay behind:`
+    case 'serving-regions-unreachable':
+      return `If ${names} ${isOrAre} really down, fail over from ${itOrThem}. Keys made there will be missing. Otherwise, check again on a host that reaches ${itOrThem}:`
+    case 'leftover-standby':
+      return `If you have no peering with ${names}, delete its HSMs once they have no traffic. Keys made there are then only in a backup. Fail over only if you have really lost ${names}, since that puts scheduled rotations on hold:`
     case 'lost':
       return `When ${names} ${isOrAre} back, fail back before applications start there:`
     case 'returned':
@@ -171,11 +178,7 @@ function formatPrecondition(precondition: Exclude<Precondition, 'traffic-back'>)
       return `First make sure that no application still reads ${names}.`
     case 'keys-by-hand':
       return formatReason(precondition)
-    case 'if-no-peering':
-      return `If you have no peering with ${names}, delete its HSMs once they have no traffic. Keys made there are then only in a backup.`
     case 'regions-usable':
       return `Wait until you can use ${names} again.`
-    case 'serving-regions-answer':
-      return `No Region with your traffic answers. If you have lost ${names} too, you can fail over from there, but newer keys would be missing.`
   }
 }

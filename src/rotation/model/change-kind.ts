@@ -92,12 +92,14 @@ export interface ChangeKind {
 
   /**
    * Returns how to go on if this host has no route to a Region's HSMs, or null if the change needs
-   * that route. It comes before the other remedies for HSMs that don't answer.
+   * that route.
+   * @param ifDown the remedy for HSMs that are really down, which the result must cover too
    */
   remedyForMissingRoute(
     context: ChangeContext,
     listedRegion: RegionWithUsers,
     desiredPasswords: DesiredPasswords,
+    ifDown: Step | null,
   ): Step | null
 
   /** Chooses what a person should do after the change has run, to its end or to a pause. */

@@ -15,7 +15,7 @@ import { rerunStep } from '../../core/io/io.js'
 import { requireClones } from '../../core/model/clones.js'
 import { activeHsms, type Cluster, requireDistinctAddresses } from '../../core/model/cluster.js'
 import { type Credential, generatePassword } from '../../core/model/password.js'
-import { joinSteps, type Step } from '../../core/steps/step.js'
+import type { Step } from '../../core/steps/step.js'
 import { formatList, formatMinute } from '../../core/text/format.js'
 import type { GivenCredential, UserPasswordSource } from '../../family/context/given-passwords.js'
 import { requireAdminAllowed } from '../../family/logins/admin-login.js'
@@ -416,7 +416,7 @@ function remedyForBlocker(
   // single HSM, although the others may be unreachable too.
   const hasRoute = forSomeHsms !== null && capabilitiesOf(sessions.client.utility).target !== 'HSM'
   if (listed === undefined || error.code !== 'HSM_UNREACHABLE' || hasRoute) return remedy
-  return joinSteps(kind.remedyForMissingRoute(draft, listed, desiredPasswords), remedy)
+  return kind.remedyForMissingRoute(draft, listed, desiredPasswords, remedy) ?? remedy
 }
 
 function isUnreachableError(error: LockstepError): boolean {

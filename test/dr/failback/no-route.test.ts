@@ -95,6 +95,15 @@ describe('a failback with --no-keys', () => {
   })
 })
 
+test("a failback on the standby's host ends with one instruction, which mentions the record", async () => {
+  const world = await startedStandby({ utility: 'cloudhsm-cli' })
+  world.setLost(US, false)
+  world.hsms.setReachable(US, false)
+  const { remedy } = await errorOf(failBack(world))
+  expect(commandsIn(remedy)).toEqual(['lockstep dr failback payments'])
+  expect(stepText(remedy).match(/fail back|--out/g)).toEqual(['fail back', '--out'])
+})
+
 test("after a failback without a route, a check says to delete the standby's HSMs", async () => {
   const world = await startedStandby({})
   moveToSourceHost(world)
