@@ -191,6 +191,7 @@ export async function checkFamily(
   ])
   const next = stepAfterCheck(family, results, findings)
   const listings = checked.flatMap(({ keys }) => keys)
+  const coldRegions = checked.filter(({ hsmCount }) => hsmCount === 0)
   const lacksCheckValue = listings.some(({ keys }) => keys.some((key) => key.checkValue === null))
   return {
     family: settings.name,
@@ -214,6 +215,7 @@ export async function checkFamily(
         : { createdAt: status.passwordSince, dueAt: status.dueAt },
     history: status.history,
     notChecked: [
+      ...coldRegions.map(({ name }) => `logins and keys in ${name}, which is cold`),
       ...(settings.secret === undefined ? ["your applications' copy of the password"] : []),
       ...(listings.length > 0 ? [] : ['keys']),
       ...(lacksCheckValue ? ['the values of keys that have no check value'] : []),

@@ -1,7 +1,6 @@
 // What the results of a failover and a failback have in common.
 
 import type { RegionName } from '../core/ids.js'
-import { formatList } from '../core/text/format.js'
 import type { CommandResult } from '../family/results/command-result.js'
 import type { Findings } from '../family/results/findings.js'
 import type { FamilySettings } from '../family/settings/settings.js'
@@ -52,9 +51,4 @@ export interface RecoveredRegion {
 export function noteUncheckedAppPassword({ secret }: FamilySettings, notes: Findings): void {
   const message = "lockstep tried its own copy of the password, and not your applications' copy"
   if (secret === undefined) notes.note('NOT_CHECKED', message)
-}
-
-/** Returns a failover's warning about the keys that only the lost Regions may have. */
-export function describeUncomparedKeys(lost: readonly string[]): string {
-  return `Keys made in ${formatList(lost, 'or')} since the last sync or backup may be missing`
 }

@@ -61,3 +61,11 @@ export function expectAtAGlance(shown: string, verdict: RegExp): void {
   assert.ok(screen.split('\n').length < 24, screen)
   assert.ok(words.length <= 70, `${words.length} words in:\n${screen}`)
 }
+
+/** Returns the text of an HTML page, with a line for each heading, paragraph and row. */
+export function pageText(html: string): string {
+  return html
+    .replaceAll('</td>', ' ')
+    .replace(/<[^>]*>/g, '')
+    .replace(/&#(\d+);/g, (_, code) => String.fromCharCode(code))
+}

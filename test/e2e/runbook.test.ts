@@ -6,7 +6,7 @@ import { split } from 'shlex'
 import { extractRecordJson } from '../../src/cli/output-files.js'
 import { runsOf } from '../../src/dr/record/record.js'
 import { recordSchema } from '../../src/dr/record/record-schema.js'
-import { expectAtAGlance, expectScreen } from '../assertions/screens.js'
+import { expectAtAGlance, expectScreen, pageText } from '../assertions/screens.js'
 import { listenOnLoopback } from '../aws/stand-ins.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
@@ -116,7 +116,7 @@ test("the runbook's two commands take three families through an outage, and no a
 
   const page = await readFile(join(fleet.dir, 'outage.html'), 'utf8')
   const [firstPage] = page.split('<footer>')
-  expect(firstPage).toContain(`recovered from the loss of ${US}`)
+  expect(pageText(firstPage ?? '')).toContain(`recovered from the loss of ${US}`)
   expect(firstPage).toContain('A rotation was interrupted')
   for (const { source, newKeys } of FAMILIES)
     expect(firstPage).toMatch(new RegExp(`${source}.*>${newKeys} copied`))

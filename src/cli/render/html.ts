@@ -16,6 +16,9 @@ import { MARKS, Styled, spansOf } from './style.js'
 /** The length up to which a cell, such as a Region or a time, isn't wrapped. */
 const SHORT_CELL_LENGTH = 20
 
+/** The length up to which a paragraph fits on one printed line. */
+const SHORT_PARAGRAPH_LENGTH = 90
+
 /** Text that is already HTML, and that `markup` therefore doesn't escape. */
 export class Markup {
   constructor(readonly text: string) {}
@@ -118,34 +121,45 @@ function drawBlock(block: Block | Markup, globalFlags: GlobalFlags): Content {
   if (block instanceof Markup) return block
   if (isCommand(block)) return codeBlock(formatCommand(block, globalFlags))
   if (block instanceof Headline)
-    return markup`<h1>${icon(block.tone)}<span>${block.text}</span></h1>\n`
+    return markup`<h1>${icon(block.tone)}<span>${wrapAtSpaces(block.text)}</span></h1>\n`
   if (block instanceof Table) return block.rows.length > 0 && drawTable(block)
   if (block instanceof Hanging) return toHtml([block.rest], globalFlags)
   if (block instanceof Facts) {
     const items = block.rows.map(
-      ([name, value]) => markup`<div><dt>${name}</dt><dd>${inline(value)}</dd></div>`,
+      ([name, value]) =>
+        markup`<div><dt>${name}</dt><dd>${inline(value, SHORT_PARAGRAPH_LENGTH)}</dd></div>`,
     )
     return markup`<dl>${items}</dl>\n`
   }
   if (block instanceof Marked)
     return markup`<div class="problem">${icon(block.tone)}<div>${toHtml([block.text, ...block.details], globalFlags)}</div></div>\n`
-  return block !== '' && markup`<p>${inline(block instanceof Styled ? block : String(block))}</p>\n`
+  const text = block instanceof Styled ? block : String(block)
+  return text !== '' && markup`<p>${inline(text, SHORT_PARAGRAPH_LENGTH)}</p>\n`
 }
 
 /**
  * Draws a text within a line. A piece that has a tone gets its icon, since paper may have no color.
+ * @param shortLength the length up to which the text won't wrap. It then stays in one piece, so that
+ *   a text search of the file finds it.
  */
-function inline(text: Text): Content {
-  return spansOf(text).map(({ text, style }) => {
-    if (style === undefined) return text
-    return markup`<b class="${style}">${style in MARKS && icon(style as Tone)}${text}</b>`
+function inline(whole: Text, shortLength: number): Content {
+  const mayWrap = String(whole).length > shortLength
+  return spansOf(whole).map(({ text, style }) => {
+    const content = mayWrap ? wrapAtSpaces(text) : text
+    if (style === undefined) return content
+    return markup`<b class="${style}">${style in MARKS && icon(style as Tone)}${content}</b>`
   })
 }
 
 /** Draws commands, which wrap only at spaces. */
 export function codeBlock(text: string): Markup {
-  const lines = text.split('\n').map((line) => markup`${line.split(/( )/).map(noWrap)}`.text)
+  const lines = text.split('\n').map((line) => wrapAtSpaces(line).text)
   return markup`<pre><code>${new Markup(lines.join('\n'))}</code></pre>\n`
+}
+
+/** Draws a text that wraps only at spaces, so that a name such as us-east-1 stays whole. */
+export function wrapAtSpaces(text: string): Markup {
+  return markup`${text.split(/( )/).map(noWrap)}`
 }
 
 /** Keeps a browser from breaking a word at a hyphen, which no CSS property can forbid. */
@@ -158,7 +172,7 @@ function drawTable({ head, rows }: Table): Markup {
   const body = rows.map((row) => {
     const cells = row.map(
       (cell) =>
-        markup`<td${String(cell).length <= SHORT_CELL_LENGTH && markup` class="short"`}>${inline(cell)}</td>`,
+        markup`<td${String(cell).length <= SHORT_CELL_LENGTH && markup` class="short"`}>${inline(cell, SHORT_CELL_LENGTH)}</td>`,
     )
     return markup`<tr>${cells}</tr>\n`
   })

@@ -35,7 +35,7 @@ const TERMS = new Facts(
   ],
   [
     'Cold',
-    "A standby without HSMs. It would start from its last backup, and lack all newer keys, so the backup's age is its RPO.",
+    'A standby without HSMs. It would start from its last backup, and lack all newer keys. Its recovery point (RPO) may be older than that backup, because a drill makes a new backup even if no key was copied there.',
   ],
   ['Keys', 'How many keys the users had. A key pair counts as two.'],
 )

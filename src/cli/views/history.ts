@@ -56,11 +56,17 @@ export function historyTable(history: readonly HistoryEntry[], inFull: boolean):
   const rows = history.map((entry) => [
     formatMinute(entry.at).replace(' UTC', ''),
     describeEntry(entry, inFull),
-    entry.result.replace('-', ' '),
+    describeResult(entry),
     inFull ? entry.by : shortCallerName(entry.by),
     entry.reason ?? '',
   ])
   return new Table(['When (UTC)', 'What', 'Result', 'By', 'Reason'], rows)
+}
+
+/** The state knows only that an outage is over, and not whether its commands have succeeded. */
+function describeResult({ kind, result }: HistoryEntry): string {
+  const isOutage = kind === 'failover' || kind === 'failback'
+  return isOutage && result === 'done' ? 'ended' : result.replace('-', ' ')
 }
 
 function describeEntry({ kind, regions, givenUp, isGiven }: HistoryEntry, inFull: boolean): string {

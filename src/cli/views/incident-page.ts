@@ -19,13 +19,18 @@ import type {
   RegionRecord,
   RunRecord,
 } from '../../dr/record/record-schema.js'
-import { describeUncomparedKeys } from '../../dr/recovery.js'
 import type { Marked } from '../render/blocks.js'
 import { Facts, Headline, problem, Table, warnings } from '../render/blocks.js'
 import { type Content, Markup, markup, renderReport, section, toHtml } from '../render/html.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
 import { listProblems } from './findings.js'
+import {
+  hasEndedOutage,
+  hasWorkingRegion,
+  listFamilies,
+  verdictOnIncident,
+} from './incident-verdict.js'
 
 const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
   done: { tone: 'ok', text: 'succeeded' },
@@ -49,7 +54,7 @@ const TERMS = new Facts(
   ],
   [
     'Backup',
-    "A cold Region starts from its newest backup, and lacks all newer keys, so the backup's age is that Region's RPO. A running Region keeps the keys that it has.",
+    'A cold Region starts from its newest backup, and lacks all newer keys. A drill gives it a new backup even if no key was copied there. A running Region keeps the keys that it has.',
   ],
   [
     'Loss of a Region',
@@ -65,15 +70,15 @@ export function renderIncidentPage(record: IncidentRecord): string {
   const { startedAt: at, simulated } = record
   const runs = runsOf(record)
   const families = resultsByFamily(runs)
-  const names = namesOf(runs.flatMap((run) => run.families))
+  const names = listFamilies(runs.flatMap((run) => run.families))
   const problems = listProblems(
     [...families.keys()].map((family) => ({ family })),
     ({ family }) => problemsOfFamily(family, runs),
   )
   const reason = listDistinct(runs, 'reason')
-  const verdict = verdictHeading([...families.values()])
+  const verdict = verdictOnIncident(runs)
   // Only the reason tells a drill from a real outage.
-  const headline = reason ? new Headline(verdict.tone, `${verdict.text} (${reason})`) : verdict
+  const headline = new Headline(verdict.tone, reason ? `${verdict.text} (${reason})` : verdict.text)
   const json = new Markup(formatJson(record).replaceAll('<', '\\u003c'))
   return renderReport(
     {
@@ -101,38 +106,13 @@ export function renderIncidentPage(record: IncidentRecord): string {
   )
 }
 
-/**
- * Returns the page's headline. It says "recovered" only if a failback in this record has ended the
- * outage of every family.
- */
-function verdictHeading(families: (readonly FamilyRecord[])[]): Headline {
-  const lost = formatList([...new Set(families.flat().flatMap((result) => result.lost))])
-  if (lost === '') return new Headline('warning', 'This record has no completed failover')
-  const stillFailedOver = families.filter((results) => !results.some(hasEndedOutage)).flat()
-  if (stillFailedOver.length > 0)
-    return new Headline(
-      'warning',
-      `This record has no completed failback of ${namesOf(stillFailedOver)} to ${lost}`,
-    )
-  const failbacks = families.flat().filter(hasEndedOutage)
-  const givenUp = formatList([...new Set(families.flat().flatMap((result) => result.givenUp))])
-  const recovery = `${namesOf(failbacks)} recovered from the loss of ${lost}`
-  const text = givenUp ? `${recovery}, and gave up ${givenUp}` : recovery
-  return failbacks.every(({ outcome }) => outcome === 'done')
-    ? new Headline('ok', text)
-    : new Headline('warning', `${text}, with work left to do`)
-}
-
-function hasEndedOutage({ isOver, outcome }: FamilyRecord): boolean {
-  return isOver && outcome !== 'up-to-date'
-}
-
 /** Lists a family's problems in the order of the runs. A later run never removes any. */
 function problemsOfFamily(family: string, runs: readonly RunRecord[]): Marked[] {
   const sentences = runs.flatMap(({ command, families }, index) => {
     const result = families.find((record) => record.family === family)
     if (result === undefined) return []
-    const { interrupted, givenUp, keys, outcome } = result
+    const { interrupted, givenUp, keys } = result
+    const outcome = shownOutcome(command, result)
     const run = `${command} (command ${index + 1})`
     const change = interrupted === 'rotate' ? 'rotation' : interrupted
     const missingKeys = keys.filter((key) => !hasArrived(key))
@@ -147,6 +127,12 @@ function problemsOfFamily(family: string, runs: readonly RunRecord[]): Marked[] 
     ]
   })
   return warnings(...sentences)
+}
+
+/** Returns a family's outcome, but `failed` for a partial failover in which no Region worked. */
+function shownOutcome(command: RunRecord['command'], result: FamilyRecord): RunRecord['outcome'] {
+  const isPartialFailover = command === 'failover' && result.outcome === 'partial'
+  return isPartialFailover && !hasWorkingRegion(result) ? 'failed' : result.outcome
 }
 
 /** Returns why a run didn't succeed, after a colon, or nothing if the record doesn't say. */
@@ -182,7 +168,10 @@ function failoverSection(runs: readonly RunRecord[]): Content {
     ]
   })
   const head = ['Family', 'Region', 'Result', 'Recovery time', 'Backup of a cold Region']
-  return section('Failover', [new Table(head, rows)])
+  const caveat = observations.some(({ wasCold, backupAt }) => wasCold && backupAt)
+    ? "A cold Region's recovery point (RPO) may be older than its backup."
+    : ''
+  return section('Failover', [new Table(head, rows), caveat])
 }
 
 function failbackSection(failbacks: readonly FamilyRecord[]): Content {
@@ -226,14 +215,10 @@ function limitsSection(runs: readonly RunRecord[]): Content {
     findings
       .filter(({ code }) => code === 'NOT_CHECKED')
       .filter(
-        ({ message }) =>
-          message !== describeUncomparedKeys(lost) || !wereKeysCompared(family, lost, results),
+        ({ topic }) => topic !== 'keys-of-lost-regions' || !wereKeysCompared(family, lost, results),
       )
       // The failback's last `keys sync` is a task for later, which the appendix has.
-      .filter(
-        ({ severity, remedy }) =>
-          !(command === 'failback' && severity === 'note' && remedy?.command),
-      )
+      .filter(({ topic }) => topic !== 'keys-since-failback')
       .map((note) => problem('unknown', `${headlineOf(note)} (noted by the ${command})`)),
   )
   return section("What wasn't checked", notes)
@@ -252,11 +237,12 @@ function wereKeysCompared(
 }
 
 function commandsSection(runs: readonly RunRecord[]): Content {
-  const rows = runs.map(({ command, families, startedAt, outcome }, index) => {
-    const { tone, text } = OUTCOMES[outcome]
+  const rows = runs.map((run, index) => {
+    const { command, families, startedAt } = run
+    const { tone, text } = verdictOnRun(run)
     return [
       `${index + 1}. ${command}`,
-      namesOf(families),
+      listFamilies(families),
       formatSecond(startedAt),
       paint(tone, text),
     ]
@@ -264,15 +250,23 @@ function commandsSection(runs: readonly RunRecord[]): Content {
   return section('Commands', [new Table(['Command', 'Families', 'Started (UTC)', 'Result'], rows)])
 }
 
+function verdictOnRun({ command, families, outcome }: RunRecord): Verdict {
+  const failed = families.filter((result) => shownOutcome(command, result) === 'failed')
+  if (failed.length === 0) return OUTCOMES[outcome]
+  if (failed.length === families.length) return OUTCOMES.failed
+  return { tone: 'failed', text: `failed for ${listFamilies(failed)}` }
+}
+
 /** Draws the lines to sign on. It repeats what is signed, since it may be printed on a later page. */
-function signOffSection(runs: readonly RunRecord[], verdict: Headline): Content {
+function signOffSection(runs: readonly RunRecord[], verdict: Verdict): Content {
   const reason = listDistinct(runs, 'reason')
   const name = reason ? `"${reason}"` : 'the outage or drill'
-  const subject = `This is the record of ${name}, begun on ${formatMinute(runs[0]?.startedAt ?? '')}. Its result: ${verdict.text}.`
+  const subject = `This is the record of ${name}, begun on ${formatMinute(runs[0]?.startedAt ?? '')}.`
+  const result = `Its result: ${verdict.text}.`
   const lines = ['Reviewed by', 'Date', 'Signature'].map(
     (label) => markup`<div><dt>${label}</dt><dd></dd></div>`,
   )
-  return markup`<div class="sign-off">${section('Sign-off', [subject, markup`<dl>${lines}</dl>`])}</div>\n`
+  return markup`<div class="sign-off">${section('Sign-off', [subject, result, markup`<dl>${lines}</dl>`])}</div>\n`
 }
 
 function auditLogSection({ auditLog }: IncidentRecord): Content {
@@ -325,11 +319,6 @@ function listDistinct(
   key: 'reason' | 'skipped' | 'by' | 'accounts' | 'host',
 ): string {
   return [...new Set(runs.flatMap((run) => run[key] ?? []))].join(', ')
-}
-
-function namesOf(families: readonly { readonly family: string }[]): string {
-  const names = [...new Set(families.map(({ family }) => family))]
-  return names.length > 3 ? `${names.length} families` : formatList(names)
 }
 
 function headlineOf({ message }: { readonly message: string }): string {

@@ -173,7 +173,13 @@ export function renderOutage(outage: OutageStatus | null): Marked[] {
     [`Failed over from ${formatList(lost)} (`, when, `, by ${shortCallerName(by)})`],
     '',
   )
-  const details = answering.length > 0 ? [`AWS answers again in ${formatList(answering)}.`] : []
+  const details =
+    answering.length > 0
+      ? [
+          `AWS answers again in ${formatList(answering)}.`,
+          'If the failover had --out, add the same --out to the failback.',
+        ]
+      : []
   return [
     new Marked('warning', text, [
       ...(reason ? [new Quotation(`Reason: ${reason}`)] : []),

@@ -107,7 +107,11 @@ function lastKeySync(
   }
   const step = toStep(advice, family)
   const note = `Finish with a "keys sync" from ${formatList(from)}`
-  return { task: 'copy-keys', step, note: noteOf('NOT_CHECKED', note, step) }
+  return {
+    task: 'copy-keys',
+    step,
+    note: { ...noteOf('NOT_CHECKED', note, step), topic: 'keys-since-failback' },
+  }
 }
 
 /** Returns copying by hand. It needs no note, since the failback warns that it compared no keys. */

@@ -21,11 +21,7 @@ import {
   sortBySeverity,
   withNextStep,
 } from '../../family/results/findings.js'
-import {
-  describeUncomparedKeys,
-  noteUncheckedAppPassword,
-  type RecoveryResult,
-} from '../recovery.js'
+import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import type { FamilyFailover } from './family-failover.js'
 import type { OutageWrite } from './record-outage.js'
 import { describeNotFailedBack, needsRepair, type RemainingRegion } from './remaining-region.js'
@@ -178,7 +174,10 @@ function failoverNotes({
   const notes = new Findings(null)
   if (regions.some(({ works }) => works)) {
     // A login says nothing about keys, and the lost Region can't be asked which keys it had.
-    if (skip.lost.length > 0) notes.note('NOT_CHECKED', describeUncomparedKeys(skip.lost))
+    if (skip.lost.length > 0) {
+      const message = `Keys made in ${formatList(skip.lost, 'or')} since the last sync or backup may be missing`
+      notes.note('NOT_CHECKED', message, null, { topic: 'keys-of-lost-regions' })
+    }
     noteUncheckedAppPassword(settings, notes)
   }
   for (const message of describeNotFailedBack(checked)) notes.note('NOT_CHECKED', message)

@@ -7,7 +7,7 @@ import { findNewerFormat } from '../../core/text/json.js'
 /**
  * The format that this release writes. Once it's released, any change to the schema must raise this
  * number, and `parseRecord` must go on reading the earlier formats. See CONTRIBUTING.md. Codes,
- * results and types of entries are any text, so that a new one needs no new format.
+ * topics, results and types of entries are any text, so that a new one needs no new format.
  */
 export const RECORD_FORMAT = 1
 
@@ -48,6 +48,8 @@ const findingSchema = z.strictObject({
   region: z.string().nullable(),
   message: z.string(),
   remedy: remedySchema,
+  /** See `Finding.topic`. */
+  topic: z.string().optional(),
 })
 
 /** A `RecoveredRegion`, with its durations. */
@@ -65,7 +67,7 @@ const regionSchema = z.strictObject({
    */
   secondsUntilWorking: z.number().nullable(),
   backupAt: time.nullable(),
-  /** From `backupAt` until that same start: a cold Region's recovery point (RPO). */
+  /** From `backupAt` until that same start. A cold Region's recovery point (RPO) may be older. */
   backupAgeSeconds: z.number().nullable(),
 })
 

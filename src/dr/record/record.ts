@@ -163,12 +163,13 @@ function recordFamily(
     isOver,
     keys: keys.map(({ label, reference, to, result }) => ({ label, reference, to, result })),
     regions: regions.map((region) => recordRegion(region, startedAt)),
-    findings: result.findings.map(({ code, severity, region, message, remedy }) => ({
+    findings: result.findings.map(({ code, severity, region, message, remedy, topic }) => ({
       code,
       severity,
       region,
       message: String(message),
       remedy: serializeStep(remedy, globalFlags),
+      ...(topic && { topic }),
     })),
     next: serializeStep(result.next, globalFlags),
   }

@@ -50,6 +50,8 @@ export interface Finding {
   readonly remedy: Step | null
   /** The change that cures the finding, if one does. */
   readonly needs?: RequiredChange['needs']
+  /** Which keys a `NOT_CHECKED` note is about, if the record of an outage must tell it from others. */
+  readonly topic?: 'keys-of-lost-regions' | 'keys-since-failback'
 }
 
 /** Whether a Region or a family is ready for the loss of other Regions. */
@@ -93,8 +95,13 @@ export class Findings {
   }
 
   /** Adds a finding that leaves the family ready. Its remedy never becomes the next step. */
-  note(code: Finding['code'], message: string | Message, remedy: ManualRemedy | null = null): void {
-    this.#push('note', code, message, remedy)
+  note(
+    code: Finding['code'],
+    message: string | Message,
+    remedy: ManualRemedy | null = null,
+    fields?: Pick<Finding, 'topic'>,
+  ): void {
+    this.#push('note', code, message, remedy, fields)
   }
 
   /** Adds an error as a finding. By default, its code decides the severity. */
@@ -126,7 +133,7 @@ export class Findings {
     code: Finding['code'],
     message: string | Message,
     remedy: string | Step | null,
-    need?: RequiredChange,
+    fields?: Pick<Finding, 'needs' | 'topic'>,
   ): void {
     this.all.push({
       code,
@@ -134,7 +141,7 @@ export class Findings {
       region: this.region,
       message: Message.from(message),
       remedy: typeof remedy === 'string' ? { instruction: remedy } : remedy,
-      ...need,
+      ...fields,
     })
   }
 }

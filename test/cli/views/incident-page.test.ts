@@ -81,6 +81,9 @@ test('an incident record has the time until a cold Region worked, and the backup
   expect(renderIncidentPage(second.record)).toContain(warning)
   expect(renderIncidentPage({ ...record, families: withoutKeys })).toContain(warning)
   expect(page).not.toContain(warning)
+  expect(
+    renderIncidentPage(JSON.parse(JSON.stringify(record).replaceAll('Keys made', 'Reworded'))),
+  ).not.toContain(warning)
   // The foot of each printed page names the drill, whose reason can't end the style sheet.
   expect(page).toContain('record of payments (DR-1 \\3c \\2f script\\3e )"; }')
   expectScreen(

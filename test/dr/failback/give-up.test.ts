@@ -72,7 +72,7 @@ describe('a lost Region that lockstep.yaml no longer names', () => {
       NO_GLOBAL_FLAGS,
     )
     expect(record.families[0]?.givenUp).toEqual([US])
-    expect(renderIncidentPage(record)).toContain(`and gave up ${US}`)
+    expect(renderIncidentPage(record)).toContain(`The failback (command 1) gave up ${US}`)
   })
 })
 

@@ -1,15 +1,17 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
+import { pageText } from '../../assertions/screens.js'
 import { runOnFleet } from '../../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../../harness/in-process-utilities.js'
 import { readSecretValue } from '../../harness/read-secret.js'
 import { fleetFixture, simulate } from '../../harness/simulator.js'
-import { A, B, EU, US } from '../../world/layout.js'
+import { A, AP, B, C, EU, US } from '../../world/layout.js'
 
 const FAILOVER = `dr:failover payments --yes --lost ${US} --out dr.html`
 const FAILBACK = 'dr:failback payments --yes --out dr.html'
 const RECOVERED = `payments recovered from the loss of ${US}`
+const NO_REGION = `failover of payments from ${US} found no working Region`
 
 afterAll(runUtilitiesInProcess())
 
@@ -20,7 +22,7 @@ test('a record says "recovered" only after the failback, whatever its reason, an
   await drill.fault('extra-key', '--region', EU, '--user', 'CU:app_crypto')
   await drill.fault('unreachable', '--region', US)
   await drill.run(FAILBACK)
-  expect(await drill.firstPage()).not.toContain(RECOVERED)
+  expect(await drill.text()).not.toContain(RECOVERED)
 
   await drill.fault('unreachable', '--off')
   expect((await drill.run(FAILBACK)).exitCode).toBe(6)
@@ -41,8 +43,8 @@ test("a record names a key that was left out, and doesn't hide a family that fai
   await drill.fault('extra-key', '--region', EU, '--user', 'CU:app_crypto')
   const label = drill.keys().flat().at(-1)?.attributes['label']
   await drill.run(`${FAILBACK} --except ${label}`)
-  const page = await drill.firstPage()
-  expect(page).toContain(`didn&#39;t copy: ${label}`)
+  const page = await drill.text()
+  expect(page).toContain(`didn't copy: ${label}`)
   expect(page).toContain('no completed failback of broken')
 })
 
@@ -85,12 +87,83 @@ test('a failover without --lost records the Region that the state calls lost', a
   })
 })
 
+test("a drill whose standby AWS doesn't let start is recorded as failed, and its outage as ended", async () => {
+  await using drill = await startDrill({ cold: [`${AP}/${C}`] })
+  await drill.fault('action-denied', '--action', 'CreateHsm')
+  expect((await drill.run(`${FAILOVER} --start ${AP}`)).stderr).toContain('--role-name')
+  expect((await drill.run(FAILBACK)).exitCode).toBe(0)
+  expect((await drill.state()).hsms.filter(({ region }) => region === AP)).toEqual([])
+  const text = await drill.text()
+  expect(text).toContain(`✖The ${NO_REGION}\n`)
+  expect(text).toContain(`Its result: The ${NO_REGION}.`)
+  expect(text).toContain('The failover (command 1) failed: AWS denied CreateHsm')
+  expect(text).not.toMatch(/recovered|left something to do/)
+
+  expect((await drill.run('history payments')).stdout).toMatch(/failover from \S+ +ended/)
+  const { history } = JSON.parse((await drill.run('history payments --json')).stdout)
+  expect(history).toMatchObject([{ result: 'done' }, { result: 'done' }])
+})
+
+test("a failed drill doesn't inherit the success of one whose failback had no --out", async () => {
+  await using drill = await startDrill()
+  await drill.run(FAILOVER)
+  await drill.run('dr:failback payments --yes')
+  await drill.fault('unreachable', '--region', EU)
+  await drill.run(FAILOVER)
+  await drill.fault('unreachable', '--off')
+  await drill.run(FAILBACK)
+  expect(await drill.text()).toContain(`!The last ${NO_REGION}\n`)
+})
+
+test('a failover in which only one of two standbys works gets a warning', async () => {
+  await using drill = await startDrill({ destinations: [`${EU}/${B}`], cold: [`${AP}/${C}`] })
+  await drill.fault('action-denied', '--action', 'CreateHsm')
+  await drill.run(`${FAILOVER} --start ${AP}`)
+  await drill.run(FAILBACK)
+  expect(await drill.text()).toContain(`!${RECOVERED}, but`)
+})
+
+test("a record that wasn't carried to the failback's host says that it lacks the failover", async () => {
+  await using drill = await startDrill()
+  await drill.run(FAILOVER.replace('dr.html', 'elsewhere.html'))
+  await drill.run(`${FAILBACK} --no-keys`)
+  expect(await drill.text()).toContain('!This record has no completed failover of payments\n')
+})
+
+test('status and check mention --out only while the lost Region answers and the outage is open', async () => {
+  await using drill = await startDrill()
+  async function expectReminder(isExpected: boolean): Promise<void> {
+    for (const command of ['status payments', 'check payments', 'status', 'check'])
+      expect([command, (await drill.run(command)).stdout.includes('--out')]).toEqual([
+        command,
+        isExpected,
+      ])
+  }
+  await drill.run(FAILOVER)
+  await drill.fault('region-lost', '--region', US, '--fast')
+  expect((await drill.run('status payments')).stdout).not.toContain('--out')
+  await drill.fault('region-lost', '--off')
+  await expectReminder(true)
+  await drill.run(FAILBACK)
+  await expectReminder(false)
+})
+
+test("the check's page lists only a cold Region's logins and keys as not checked", async () => {
+  await using drill = await startDrill({ destinations: [`${EU}/${B}`], cold: [`${AP}/${C}`] })
+  expect((await drill.run('check payments --admin-login --out dr.html')).exitCode).toBe(0)
+  const text = pageText(await drill.read())
+  expect(text.match(/Not checked: logins.*/g)).toEqual([
+    `Not checked: logins and keys in ${AP}, which is cold`,
+  ])
+  expect(text).toContain('(RPO) may be older')
+})
+
 /** Starts a simulator for `payments`. The settings also have a family with a mistake. */
-async function startDrill() {
+async function startDrill(standbys: object = { destinations: [`${EU}/${B}`] }) {
   const fleet = await simulate(fleetFixture('drill.yaml'))
   const payments = {
     source: `${US}/${A}`,
-    destinations: [`${EU}/${B}`],
+    ...standbys,
     users: ['app_crypto'],
     'admin-password': 'secretsmanager:hsm-admin/payments',
     state: 'secretsmanager:lockstep/payments',
@@ -103,6 +176,7 @@ async function startDrill() {
     ...fleet,
     read,
     run: (line: string) => runOnFleet({ env: fleet.env, cwd: fleet.dir }, line),
+    text: async () => pageText((await read()).split('<footer>')[0] ?? ''),
     firstPage: async () => (await read()).split('<footer>')[0],
   }
 }
