@@ -26,8 +26,6 @@ import { clusterAndRegionSettingsOf } from '../family/settings/settings.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { chooseUtility } from '../hsm/client-config/installation.js'
 
-const TEMPLATE = packagePath('templates/runbook.md')
-
 /** Which families a runbook is for. */
 export interface RunbookOptions {
   readonly globalFlags: GlobalFlags
@@ -55,7 +53,6 @@ export async function buildRunbook(
   const [loss, ...otherLosses] = regionsByImportance(contexts).map((region) =>
     describeLoss(region, families, options.isAll),
   )
-  const withCmu = families.filter(({ listsKeys }) => !listsKeys).map(({ family }) => family)
   const clusterRows = families.flatMap(({ family, rows }) =>
     rows.map((row) => ({ ...row, family })),
   )
@@ -68,12 +65,18 @@ export async function buildRunbook(
     day: formatDay(isoTime(first.clock.now())),
     simulated: families.some(({ simulated }) => simulated),
     families,
+    several: families.length > 1,
+    // A runbook for one family of the file can't rule out that others use its clusters.
+    mayShareClusters: families.length > 1 || !options.isAll,
+    hostPairs: describeHostPairs(families, options.isAll),
+    anyCopiesKeys: families.some(({ listsKeys }) => listsKeys),
+    withoutSecret: listNames(families.filter(({ ownSecrets }) => ownSecrets.length === 0)),
+    stateFolders: distinct(families.flatMap(({ stateFolder }) => stateFolder || [])),
+    hasRoleName: options.globalFlags['role-name'] !== undefined,
     loss,
     otherLosses,
-    alone: formatList(
-      families.filter(({ regions }) => regions.length === 1).map(({ family }) => family),
-    ),
-    withCmu: formatList(withCmu),
+    alone: listNames(families.filter(({ regions }) => regions.length === 1)),
+    withCmu: listNames(families.filter(({ listsKeys }) => !listsKeys)),
     // The template has a section for each utility, under its name.
     utilities: distinct(families.map(({ utility }) => ({ [utility]: true, utility }))),
     hasCold: families.some(({ hasCold }) => hasCold),
@@ -87,7 +90,11 @@ export async function buildRunbook(
     adminSecrets: distinct(contexts.flatMap(describeAdminSecrets)),
     secrets: distinct(families.flatMap(({ ownSecrets }) => ownSecrets)),
   }
-  return Mustache.render(readFileSync(TEMPLATE, 'utf8'), facts, {}, { escape: escapeFact })
+  return Mustache.render(readTemplate('runbook'), facts, readTemplate, { escape: escapeFact })
+}
+
+function readTemplate(name: string): string {
+  return readFileSync(packagePath(`templates/${name}.md`), 'utf8')
 }
 
 /** Collects the values that the template uses for one family. */
@@ -151,9 +158,43 @@ function describeLoss(lost: RegionName, families: readonly FamilyFacts[], isAll:
   return {
     lost,
     targets,
-    starting: formatList(starting.map(({ family }) => family)),
+    starting: listNames(starting),
+    hasThirdRegion: affected.some(({ regions }) => regions.length > 2),
+    hasOtherCold: affected.some(({ hasCold, regions }) => hasCold && regions.length > 2),
     copiesKeys: affected.some(({ listsKeys }) => listsKeys),
   }
+}
+
+/**
+ * Returns the two hosts with which families can do without peering: one in their main Region, and
+ * one in the standby's. That works only for a family whose standbys are all cold.
+ */
+function describeHostPairs(families: readonly FamilyFacts[], isAll: boolean) {
+  const candidates = families.flatMap((facts) => {
+    const main = facts.members[0].region
+    const standby = findColdRegionToStart(facts, main)
+    return standby ? { family: facts.family, main, standby } : []
+  })
+  return [...groupBy(candidates, ({ main, standby }) => `${main} ${standby}`).values()].map(
+    (group) => {
+      const [{ main, standby }] = group
+      const hasEveryFamily = group.length === families.length
+      const names = group.map(({ family }) => family)
+      return {
+        main,
+        standby,
+        hasEveryFamily,
+        pairTitle: formatList(names),
+        pairNames: isAll && hasEveryFamily ? '' : ` ${names.join(' ')}`,
+        // `--all --no-keys` would also leave the keys of the other families behind.
+        pairTargets: isAll && hasEveryFamily ? ['--all'] : names,
+      }
+    },
+  )
+}
+
+function listNames(families: readonly FamilyFacts[]): string {
+  return formatList(families.map(({ family }) => family))
 }
 
 /** Returns the cold Region to start, if a family has no running cluster outside the lost Region. */

@@ -4,9 +4,10 @@ import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import { expectScreen } from '../assertions/screens.js'
-import { AP, EU, US, USER } from '../world/layout.js'
+import { AP, EU, settingsOf, US, USER } from '../world/layout.js'
+import { manyFamilies } from '../world/many-families.js'
 import { World } from '../world/world.js'
-import { COLD } from './outage-steps.js'
+import { COLD, TWO_BY_TWO } from './outage-steps.js'
 
 function runbookOf(family: FamilyContext): Promise<string> {
   return buildRunbook([family], { isAll: false, globalFlags: NO_GLOBAL_FLAGS })
@@ -30,6 +31,39 @@ describe('dr runbook', () => {
     const clusters = [US, EU, AP].map((region) => ({ region, hsms: region === AP ? 0 : 1 }))
     const [firstPage] = (await new World({ clusters }).run(runbookOf)).split('\n---\n')
     expect(firstPage).toContain('If you need a cold Region')
+  })
+
+  test('the runbook of one family with a warm standby has nothing about other setups', async () => {
+    const runbook = await new World({ clusters: TWO_BY_TWO }).run(runbookOf)
+    expect(runbook).toContain('Create a cluster from a backup')
+    // A cluster that is created to recover keys is listed under the setting `cold`.
+    expect(runbook).not.toMatch(
+      /cold(?!`)|peering|families|(each|every|a) family|other user|second Region/i,
+    )
+  })
+
+  test('the runbook leaves out the keys only of a family that may lack peering', async () => {
+    const clusters = [...TWO_BY_TWO, { region: AP, hsms: 0 }]
+    const { world, open } = manyFamilies({ cards: [0, 1], ledger: [0, 2] }, { clusters })
+    const runbook = await world.run(async (family) => {
+      const { opened } = await open(family, ['cards', 'ledger'])
+      return buildRunbook(opened, { isAll: true, globalFlags: NO_GLOBAL_FLAGS })
+    })
+    expect(new Set(runbook.match(/dr failback \S+ --no-keys/g))).toEqual(
+      new Set(['dr failback ledger --no-keys']),
+    )
+  })
+
+  test('the first page and the drill name the role for recovery if the clusters have roles', async () => {
+    const [source, ...cold] = settingsOf(COLD).members
+    const roleArn = 'arn:aws:iam::111122223333:role/lockstep-rotate'
+    const world = new World({
+      ...COLD,
+      settings: { members: [source, ...cold.map((cluster) => ({ ...cluster, roleArn }))] },
+    })
+    const parts = (await world.run(runbookOf)).split('\n## ')
+    for (const part of [parts[1], parts.at(-1)])
+      expect(part).toContain('--role-name lockstep-recovery')
   })
 
   test("the runbook of a family with CMU has that utility's commands", async () => {

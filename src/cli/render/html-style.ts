@@ -97,7 +97,12 @@ h3 { margin: 1rem 0 .3rem; font-size: 1rem; }
   table { margin-block: .4rem; font-size: 8pt; }
   th, td { padding-block: .2rem; }
   pre code { font-size: 7.5pt; }
-  .runbook hr { break-after: page; visibility: hidden; margin: 0; }
+  /* What follows the rule begins on the second page. A page break would waste that page if the first overflows. */
+  .runbook::before { content: ""; float: left; height: 98vh; }
+  .runbook hr { clear: left; visibility: hidden; margin: 0; }
+  /* The last page gets more than a few lines. */
+  .runbook > :nth-last-child(-n + 9), .runbook hr + p + ol { break-before: avoid; }
+  .runbook :is(p, ul, ol, pre) { margin-block: .5rem; }
   .runbook { line-height: 1.3; }
   .runbook h2 { margin-top: 1.4rem; }
 }

@@ -1,12 +1,14 @@
-import { readFile, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { parse } from 'yaml'
+import { pageText } from '../assertions/screens.js'
 import { blocksIn, sectionOf } from '../docs/code-blocks.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { testWith } from '../harness/installed.js'
 import { spawnProgram } from '../harness/lockstep.js'
+import { projectPath } from '../harness/project.js'
 import { readSecretValue } from '../harness/read-secret.js'
 import { fleetFixture, type RunningFleet, simulate } from '../harness/simulator.js'
 import { A, AP, B, C, EU, US } from '../world/layout.js'
@@ -31,6 +33,9 @@ const FAMILY = {
   'after-change': 'echo "start $LOCKSTEP_REGION" >> hooks.log',
 }
 
+/** Matches the comment with which the runbook begins a block for one of two hosts. */
+const ON_HOST = /^# On the host in (\S+)\n/
+
 afterAll(runUtilitiesInProcess())
 
 test.each([
@@ -51,7 +56,9 @@ test.each([
   const script =
     page === 'guide'
       ? drillBlocks(sectionOf('Prepare', 'docs/disaster-recovery.md'))[standby.guideBlock]
-      : drillBlocks((await run('dr:runbook')).stdout).join('')
+      : drillBlocks((await run('dr:runbook')).stdout)
+          .filter((block) => !ON_HOST.test(block))
+          .join('')
   for (const line of script?.trim().split('\n') ?? []) {
     const command = line.replace('lockstep ', '').replace(/^dr (.*)/, 'dr:$1 --yes')
     expect({ line, ...(await run(command)) }).toMatchObject({ line, exitCode: 0 })
@@ -65,6 +72,58 @@ test.each([
     `payments recovered from the loss of ${US}`,
   )
 })
+
+testWith(
+  'aws',
+  "the runbook's quarterly check and drill work on two hosts without peering",
+  async () => {
+    await using fleet = await simulate(await fleetWithOnly(C))
+    const payments = { ...FAMILY, ...STANDBYS.cold.settings }
+    const fileIn = (region: string, name: string) => join(fleet.dir, region, name)
+    for (const region of [US, AP]) {
+      await mkdir(join(fleet.dir, region))
+      await writeFile(fileIn(region, 'lockstep.yaml'), JSON.stringify({ families: { payments } }))
+    }
+    const paste = (block = '', stdin = '') => pasteOnHost(fleet, block, stdin)
+    await paste('lockstep rotate start --yes')
+    await writeFile(fileIn(US, 'hooks.log'), '')
+    const { stdout: runbook } = await paste('lockstep dr runbook')
+
+    const [quarterly, standbyDoctor] = blocksAfter('Every quarter', runbook)
+    expect(await paste(quarterly)).toMatchObject({ exitCode: 0 })
+    expect(await readFile(fileIn(US, 'readiness.html'), 'utf8')).toContain('payments is ready')
+    const doctor = await paste(standbyDoctor)
+    expect(doctor.exitCode).toBe(6)
+    expect(doctor.stdout).toMatch(
+      new RegExp(`Found 1 problem.*${US}[ ok]+failed.*${AP}[ ok]+not tried`, 's'),
+    )
+
+    const [check, failover, failback] = blocksAfter('Without peering', runbook)
+    expect(await paste(check)).toMatchObject({ exitCode: 0 })
+    expect(await paste(`${failover?.trim()} --yes`)).toMatchObject({ exitCode: 0 })
+    const { password } = await readSecretValue(fleet, AP, 'hsm/payments/app_crypto')
+    const { hsms } = await fleet.check('CU:app_crypto', String(password))
+    expect(hsms.filter(({ match }) => match).map(({ clusterId }) => clusterId)).toEqual([
+      A,
+      A,
+      C,
+      C,
+    ])
+    await copyFile(fileIn(AP, 'drill.html'), fileIn(US, 'drill.html'))
+    expect(await paste(`${failback?.trim()} --yes`)).toMatchObject({ exitCode: 0 })
+    const record = pageText(await readFile(fileIn(US, 'drill.html'), 'utf8'))
+    expect(record).toContain(`✔payments recovered from the loss of ${US}`)
+    expect(record).toContain('(RPO) may be older than its backup')
+
+    const [choices = '', lastCheck, deletion] = goColdBlocks(runbook)
+    expect((await paste(lastCheck)).stdout).toContain(`can't reach ${C}`)
+    expect((await paste('lockstep status')).stdout).not.toContain('failed over')
+    await paste(choices + deletion, 'y\n')
+    expect(await clusterOfEachHsm(fleet)).toEqual([A, A])
+    expect(await paste(lastCheck)).toMatchObject({ exitCode: 0 })
+    expect(await readFile(fileIn(US, 'hooks.log'), 'utf8')).toBe('')
+  },
+)
 
 testWith('aws', "the runbook's way to go cold deletes only the cold cluster's HSMs", async () => {
   await using fleet = await simulate(await fleetWithOnly(C))
@@ -99,6 +158,19 @@ testWith('aws', "the guide's way to go cold deletes the HSMs that it lists", asy
   expect(await clusterOfEachHsm(fleet)).toEqual([A, A])
 })
 
+/**
+ * Pastes a block into Bash on the host that it names, or else on the main Region's. Each host has its
+ * own folder, and reaches only its own Region's HSMs.
+ */
+async function pasteOnHost(fleet: RunningFleet, block: string, stdin: string) {
+  const [, region = US] = ON_HOST.exec(block) ?? []
+  await fleet.fault('unreachable', '--off')
+  await fleet.fault('unreachable', '--region', region === US ? AP : US)
+  const script = `lockstep() { "$NODE" "$PROGRAM" "$@"; }\n${block}`
+  const env = { ...fleet.env, NODE: process.execPath, PROGRAM: projectPath('bin/run.js') }
+  return spawnProgram('bash', ['-c', script], { env, cwd: join(fleet.dir, region), stdin }).ended
+}
+
 /** Runs a drill that leaves the cold cluster with two HSMs. */
 async function startColdCluster({ env, dir }: RunningFleet): Promise<void> {
   const payments = { ...FAMILY, ...STANDBYS.cold.settings }
@@ -113,7 +185,7 @@ async function clusterOfEachHsm(fleet: RunningFleet): Promise<string[]> {
 
 /** Returns the blocks of commands that follow the heading "Go cold again". */
 function goColdBlocks(markdown: string): string[] {
-  return blocksIn(markdown.split('### Go cold again\n')[1] ?? '', 'sh')
+  return blocksAfter('Go cold again', markdown)
 }
 
 /** Returns the fleet `drill` without its other standby, which a check would report as unlisted. */
@@ -128,5 +200,9 @@ async function fleetWithOnly(standby: string): Promise<object> {
 
 /** Returns the blocks of commands that follow the heading "Run a drill". */
 function drillBlocks(markdown: string): string[] {
-  return blocksIn(markdown.split(/^#.* Run a drill$/m)[1] ?? '', 'sh')
+  return blocksAfter('Run a drill', markdown)
+}
+
+function blocksAfter(heading: string, markdown: string): string[] {
+  return blocksIn(markdown.split(new RegExp(`^#.* ${heading}$`, 'm'))[1] ?? '', 'sh')
 }
