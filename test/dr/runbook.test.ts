@@ -31,6 +31,8 @@ describe('dr runbook', () => {
     const clusters = [US, EU, AP].map((region) => ({ region, hsms: region === AP ? 0 : 1 }))
     const [firstPage] = (await new World({ clusters }).run(runbookOf)).split('\n---\n')
     expect(firstPage).toContain('If you need a cold Region')
+    // That would leave the running standby's keys behind.
+    expect(firstPage).not.toContain('without a route')
   })
 
   test('the runbook of one family with a warm standby has nothing about other setups', async () => {
@@ -64,6 +66,14 @@ describe('dr runbook', () => {
     const parts = (await world.run(runbookOf)).split('\n## ')
     for (const part of [parts[1], parts.at(-1)])
       expect(part).toContain('--role-name lockstep-recovery')
+  })
+
+  test('both failbacks on another host warn of an outdated state folder', async () => {
+    const runbook = await new World(COLD).run((family) => {
+      const settings = { ...family.settings, state: { kind: 'file', value: '/srv/state' } }
+      return runbookOf(Object.assign(family, { settings }))
+    })
+    expect(runbook.match(/`\/srv\/state`, but \*\*an outdated copy/g)).toHaveLength(2)
   })
 
   test("the runbook of a family with CMU has that utility's commands", async () => {

@@ -1,4 +1,4 @@
-import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { parse } from 'yaml'
@@ -109,7 +109,7 @@ testWith(
       C,
       C,
     ])
-    await copyFile(fileIn(AP, 'drill.html'), fileIn(US, 'drill.html'))
+    await rename(fileIn(AP, 'drill.html'), fileIn(US, 'drill.html'))
     expect(await paste(`${failback?.trim()} --yes`)).toMatchObject({ exitCode: 0 })
     const record = pageText(await readFile(fileIn(US, 'drill.html'), 'utf8'))
     expect(record).toContain(`✔payments recovered from the loss of ${US}`)

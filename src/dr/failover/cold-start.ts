@@ -113,7 +113,7 @@ async function createHsm(
     // The Terraform module keeps this permission from that role, because the jobs assume it too.
     const instruction = member.roleArn?.endsWith('/lockstep-rotate')
       ? 'To use a role that may create HSMs, add --role-name lockstep-recovery.'
-      : 'To use a role that may create HSMs, add --profile, or --role-name if lockstep.yaml has a role-arn.'
+      : 'To use a role that may create HSMs (see docs/aws-access.md), add --profile, or --role-name if lockstep.yaml has a role-arn.'
     throw failure.withRemedy({ instruction })
   }
 }
