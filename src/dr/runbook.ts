@@ -71,7 +71,9 @@ export async function buildRunbook(
     hostPairs: describeHostPairs(families, options.isAll),
     anyCopiesKeys: families.some(({ listsKeys }) => listsKeys),
     withoutSecret: listNames(families.filter(({ ownSecrets }) => ownSecrets.length === 0)),
-    stateFolders: distinct(families.flatMap(({ stateFolder }) => stateFolder || [])),
+    stateFolders: distinct(
+      families.flatMap(({ hasCold, stateFolder }) => (hasCold && stateFolder) || []),
+    ),
     hasRoleName: options.globalFlags['role-name'] !== undefined,
     loss,
     otherLosses,
@@ -159,6 +161,7 @@ function describeLoss(lost: RegionName, families: readonly FamilyFacts[], isAll:
     lost,
     targets,
     starting: listNames(starting),
+    affectedPairs: describeHostPairs(families, isAll).filter(({ main }) => main === lost),
     hasThirdRegion: affected.some(({ regions }) => regions.length > 2),
     hasOtherCold: affected.some(({ hasCold, regions }) => hasCold && regions.length > 2),
     copiesKeys: affected.some(({ listsKeys }) => listsKeys),

@@ -51,6 +51,7 @@ describe('dr runbook', () => {
       const { opened } = await open(family, ['cards', 'ledger'])
       return buildRunbook(opened, { isAll: true, globalFlags: NO_GLOBAL_FLAGS })
     })
+    expect(runbook.split('\n---\n')[0]).toContain(`dr failover ledger --lost ${US} --start ${AP}`)
     expect(new Set(runbook.match(/dr failback \S+ --no-keys/g))).toEqual(
       new Set(['dr failback ledger --no-keys']),
     )
