@@ -12,7 +12,7 @@ import {
   shortenList,
 } from '../../core/text/format.js'
 import { formatJson } from '../../core/text/printable.js'
-import { hasSucceeded, resultsByFamily, runsOf } from '../../dr/record/record.js'
+import { failoverResults, hasSucceeded, resultsByFamily, runsOf } from '../../dr/record/record.js'
 import type {
   FamilyRecord,
   IncidentRecord,
@@ -146,9 +146,9 @@ function causeOf({ error, findings, regions }: FamilyRecord): string {
 
 /** Shows what the failovers have seen of each Region, in one table for all families. */
 function failoverSection(runs: readonly RunRecord[]): Content {
-  const observations = runs
-    .flatMap(({ command, families }) => (command === 'failover' ? families : []))
-    .flatMap(({ family, regions }) => regions.map((region) => ({ family, ...region })))
+  const observations = failoverResults(runs).flatMap(({ family, regions }) =>
+    regions.map((region) => ({ family, ...region })),
+  )
   const rows = [
     ...groupBy(observations, ({ family, region }) => `${family} ${region}`).values(),
   ].map((history) => {

@@ -1,7 +1,7 @@
 // The verdict of an outage's record, which its headline and its sign-off both show.
 
 import { capitalize, formatList } from '../../core/text/format.js'
-import { hasSucceeded, resultsByFamily } from '../../dr/record/record.js'
+import { failoverResults, hasSucceeded, resultsByFamily } from '../../dr/record/record.js'
 import type { FamilyRecord, RunRecord } from '../../dr/record/record-schema.js'
 import type { Verdict } from '../render/style.js'
 
@@ -51,7 +51,7 @@ export function listFamilies(families: readonly { readonly family: string }[]): 
 }
 
 function findOutages(runs: readonly RunRecord[]): FamilyOutage[] {
-  const allFailovers = runs.flatMap((run) => (run.command === 'failover' ? run.families : []))
+  const allFailovers = failoverResults(runs)
   return [...resultsByFamily(runs)].flatMap(([family, results]) => {
     const failovers = allFailovers.filter((result) => result.family === family)
     // `--all` also covers a family that doesn't use the lost Region, or has failed back already.

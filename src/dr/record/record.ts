@@ -116,6 +116,11 @@ export function resultsByFamily(runs: readonly RunRecord[]): Map<string, readonl
   )
 }
 
+/** Returns each family's result in each failover, oldest first. */
+export function failoverResults(runs: readonly RunRecord[]): FamilyRecord[] {
+  return runs.flatMap(({ command, families }) => (command === 'failover' ? families : []))
+}
+
 /** Tells whether a run has done all that there was to do. */
 export function hasSucceeded(outcome: RunRecord['outcome']): boolean {
   return outcome === 'done' || outcome === 'up-to-date'
