@@ -1,6 +1,6 @@
 // The recipes that call the AWS CLI, against moto. It runs no task, so a proxy plays the tasks.
 import { text } from 'node:stream/consumers'
-import { afterAll, expect } from '@jest/globals'
+import { afterAll, expect, jest } from '@jest/globals'
 import { blockOf, sectionOf, variationOf } from '../../docs/code-blocks.js'
 import { testWith } from '../../harness/installed.js'
 import { callMoto, type Moto, startMoto } from '../../harness/moto.js'
@@ -17,6 +17,9 @@ const TARGETS = {
 const SERVICE = { cluster: 'apps', service: 'signer' }
 const TAG = 'lockstep-count'
 const WITHOUT_SECRET = { secret: undefined, stages: [['eu-west-1'], ['us-east-1']] }
+
+// A whole recipe starts the AWS CLI dozens of times, which takes minutes on a busy host.
+jest.setTimeout(900_000)
 
 let moto: Promise<Moto> | undefined
 afterAll(async () => (await moto)?.stop())
