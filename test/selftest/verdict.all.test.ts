@@ -3,8 +3,10 @@
 // in a variant that harms some command. With EVERY_SCENE=1, each variant plays all scenes, and not
 // only those of its topics.
 import { afterAll, expect, jest, test } from '@jest/globals'
+import { ClusterConnection } from '../../src/simulator/cloudhsm-cli/runtime/cluster-connection.js'
 import { SWITCHES, type Switches } from '../../src/simulator/core/switches.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { Random } from '../scenarios/random.js'
 import type { Platform } from './verdict/deployment.js'
 import { playScene, playSelftest, type Scene } from './verdict/play.js'
 import { EVERY_TOPIC, ORDINARY_USE } from './verdict/scenes.js'
@@ -12,10 +14,9 @@ import { HARMFUL, HARMLESS, NOT_MET } from './verdict/variants.js'
 
 const VARIANTS = [...HARMLESS, ...HARMFUL]
 
-/** How often to look for harm that shows only if a login happens to begin on a certain HSM. */
-const RANDOM_ROUNDS = 50
+const pickLoginHsm = jest.spyOn(ClusterConnection.prototype, 'pickLoginHsm')
 
-// One variant takes minutes on a busy host, and longer if it needs many of those rounds.
+// One variant takes minutes on a busy host.
 jest.setTimeout(20 * 60_000)
 
 afterAll(runUtilitiesInProcess())
@@ -35,18 +36,15 @@ for (const variant of VARIANTS) {
 
   test.each([...utilities])(`the verdict is true for %s with ${name}`, async (utility) => {
     const platform = { utility, switches }
+    beginLoginsAtRandom(name)
     const { verdicts, tests } = await playSelftest(platform)
     const mismatches = []
     let isHarmful = false
     for (const { group, safety } of verdicts) {
-      const isRandom =
-        safety === 'not safe' &&
-        switches.cliWrongPasswordCounts === 'one-hsm' &&
-        HARMFUL.includes(variant)
       const ownScenes = scenes.filter(
         (scene) => scene.group === group && (scene.utility ?? utility) === utility,
       )
-      const harm = await findHarm(ownScenes, platform, isRandom ? RANDOM_ROUNDS : 1)
+      const harm = await findHarm(ownScenes, platform)
       isHarmful ||= harm !== null
       if (safety === (harm === null ? 'not safe' : 'safe'))
         mismatches.push(`${group} is "${safety}", but ${harm ?? 'no scene shows harm'}`)
@@ -66,16 +64,23 @@ for (const variant of VARIANTS) {
 }
 
 /** Plays scenes until one shows harm, and describes that, or returns null. */
-async function findHarm(
-  scenes: readonly Scene[],
-  platform: Platform,
-  rounds: number,
-): Promise<string | null> {
-  for (let round = 0; round < rounds; round++) {
-    for (const scene of scenes) {
-      const harm = await playScene(scene, platform)
-      if (harm !== null) return harm
+async function findHarm(scenes: readonly Scene[], platform: Platform): Promise<string | null> {
+  for (const scene of scenes) {
+    beginLoginsAtRandom(scene.name)
+    let harm = await playScene(scene, platform)
+    if (harm === null && platform.switches.cliWrongPasswordCounts === 'one-hsm') {
+      // Faults hit the second HSM. Some stay unnoticed only if every login begins on the first,
+      // which happens too rarely to leave it to chance.
+      pickLoginHsm.mockReturnValue(0)
+      harm = await playScene(scene, platform)
     }
+    if (harm !== null) return harm
   }
   return null
+}
+
+/** Lets a seed choose the HSM on which each login begins. */
+function beginLoginsAtRandom(seed: string): void {
+  const random = new Random(seed)
+  pickLoginHsm.mockImplementation((hsmCount) => random.upTo(hsmCount) - 1)
 }

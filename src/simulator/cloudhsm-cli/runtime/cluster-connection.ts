@@ -136,6 +136,14 @@ export class ClusterConnection {
     )
   }
 
+  /**
+   * Returns the index of the HSM on which a login begins if `cliWrongPasswordCounts` is `one-hsm`.
+   * A test whose result depends on this choice replaces the method.
+   */
+  pickLoginHsm(hsmCount: number): number {
+    return randomInt(hsmCount)
+  }
+
   /** Closes the connection to every HSM. */
   close(): void {
     for (const hsm of this.hsms) hsm.quit()
@@ -147,7 +155,8 @@ export class ClusterConnection {
   ): Promise<HsmReply[]> {
     if (this.settings.cliWrongPasswordCounts === 'every-hsm') return this.sendForRole(role, request)
     const others = [...this.hsms]
-    const first = await this.sendForRole(role, request, others.splice(randomInt(others.length), 1))
+    const picked = others.splice(this.pickLoginHsm(others.length), 1)
+    const first = await this.sendForRole(role, request, picked)
     if (refusalsIn(first)[0]?.code === STATUS.loginFailure.code) return first
     return [...first, ...(await this.sendForRole(role, request, others))]
   }
