@@ -58,6 +58,7 @@ import {
   withNextStep,
 } from '../family/results/findings.js'
 import { readSecrets } from '../family/secrets/published-secret.js'
+import { STATE_KINDS } from '../family/settings/state-location.js'
 import type { TargetId } from '../hsm/api/target.js'
 import { canLogIn, rowsByUser } from '../hsm/users/listed-users.js'
 import { checkBackups, type RestorePoint } from './backups.js'
@@ -455,7 +456,7 @@ function checkStatus(family: FamilyContext, status: Status, findings: Findings):
       'ONE_REGION',
       `${status.family} has only one Region, so there is none to fail over to`,
     )
-  if (family.settings.state.kind === 'file')
+  if (STATE_KINDS[family.settings.state.kind].isOnHost)
     findings.note(
       'NOT_IN_REGION',
       'lockstep keeps its passwords in a folder, so a failover needs this host or a current copy of that folder',

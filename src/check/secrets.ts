@@ -9,6 +9,7 @@ import type { Findings } from '../family/results/findings.js'
 import { describeOutsideReplicas } from '../family/secrets/published-secret.js'
 import { type PasswordSource, parseSecretSource } from '../family/settings/password-source.js'
 import { type FamilySettings, settingsIn } from '../family/settings/settings.js'
+import { STATE_KINDS } from '../family/settings/state-location.js'
 import type { UserListing } from '../hsm/api/hsm-client.js'
 import type { RegionHealth } from './region-health.js'
 
@@ -136,7 +137,7 @@ export async function checkAdminState(
   const { adminContext, settings } = family
   const { adminState, secondAdmin } = settings
   if (clusters === null || adminContext === null || secondAdmin === undefined) return
-  const isFolder = adminState?.kind === 'file'
+  const isFolder = adminState !== undefined && STATE_KINDS[adminState.kind].isOnHost
   if (isFolder)
     findings.note(
       'NOT_IN_REGION',

@@ -3,6 +3,7 @@ import type { FamilyContext } from '../family/context/family.js'
 import { type PublishedSecret, readSecret, secretsOf } from '../family/secrets/published-secret.js'
 import { parseSecretSource, readPassword } from '../family/settings/password-source.js'
 import { type ClusterOrRegionSettings, settingsIn } from '../family/settings/settings.js'
+import { STATE_KINDS } from '../family/settings/state-location.js'
 import { type CheckMessage, type DoctorCheck, runCheck } from './doctor-check.js'
 
 /** Checks a Region's state, its applications' secrets and the admin's password. */
@@ -24,7 +25,7 @@ export function diagnoseSecrets(family: FamilyContext, region: RegionName): Prom
 
 async function checkState(family: FamilyContext, region: RegionName): Promise<string> {
   const { kind, value } = family.settings.state
-  if (kind === 'file') {
+  if (STATE_KINDS[kind].needsStateKey) {
     // Only test that the folder is writable, because reading the state would ask for its
     // passphrase.
     await family.states.backendOf(region).requireWritable({ id: '', text: null })

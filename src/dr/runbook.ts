@@ -23,6 +23,7 @@ import type { FamilyContext } from '../family/context/family.js'
 import { secretsOf } from '../family/secrets/published-secret.js'
 import { parseSecretSource } from '../family/settings/password-source.js'
 import { clusterAndRegionSettingsOf } from '../family/settings/settings.js'
+import { STATE_KINDS } from '../family/settings/state-location.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { chooseUtility } from '../hsm/client-config/installation.js'
 
@@ -128,7 +129,7 @@ async function collectFamilyFacts(family: FamilyContext) {
       .map(({ name }) => name)
       .join(', '),
     ownSecrets: secrets.map(({ secret }) => shellQuote(secret.name)),
-    stateFolder: state.kind === 'file' && state.value,
+    stateFolder: STATE_KINDS[state.kind].isOnHost && state.value,
   }
 }
 

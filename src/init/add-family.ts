@@ -16,7 +16,6 @@ import {
   type ClusterSelector,
   chooseClusters,
 } from '../discovery/choose-clusters.js'
-import { parsePasswordSource } from '../family/settings/password-source.js'
 import { FAMILY_NAME_PATTERN, familySchema } from '../family/settings/schema.js'
 import { type FamilySettings, hasOneProfile } from '../family/settings/settings.js'
 import {
@@ -26,6 +25,7 @@ import {
   SETTINGS_FILE,
   SettingsError,
 } from '../family/settings/settings-file.js'
+import { parseStateLocation } from '../family/settings/state-location.js'
 
 /** What `init` has written. */
 export interface AddedFamily {
@@ -131,7 +131,7 @@ function requireSameFamily(
   { name, users, state, secret, alternate }: NewFamily,
 ): void {
   const { members, file } = settings
-  const location = state && parsePasswordSource(state, dirname(file))
+  const location = state && parseStateLocation(state, dirname(file))
   const agreements = {
     '--user': users.every((user) => settings.users.map(formatUser).includes(user)),
     '--cluster': refs.every((ref) => members.some(({ clusterId }) => clusterId === ref.clusterId)),

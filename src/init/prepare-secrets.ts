@@ -10,6 +10,7 @@ import type { FamilyContext } from '../family/context/family.js'
 import { requireOwnAccount } from '../family/regions/region.js'
 import { adminSecretsOf } from '../family/secrets/admin-secret.js'
 import { secretsOf } from '../family/secrets/published-secret.js'
+import { STATE_KINDS } from '../family/settings/state-location.js'
 import { type AdminPasswordOffer, storeAdminPasswords } from './store-admin-password.js'
 
 /** One of a family's secrets in one Region. */
@@ -95,12 +96,12 @@ async function findSecrets(family: FamilyContext, region: RegionName): Promise<F
   const { state, adminState } = family.settings
   const namedSecrets: [ListedSecret['key'], AwsSecret][] = []
   const scope = family.scopeOf(region)
-  if (state.kind === 'secretsmanager')
+  if (STATE_KINDS[state.kind].isAwsSecret)
     namedSecrets.push(['state', family.secretNamed(state.value, scope)])
   for (const { secret } of secretsOf(family, region)) namedSecrets.push(['secret', secret])
   for (const { secret } of adminSecretsOf(family, region))
     namedSecrets.push(['admin-password', secret])
-  if (adminState?.kind === 'secretsmanager')
+  if (adminState && STATE_KINDS[adminState.kind].isAwsSecret)
     namedSecrets.push(['admin-state', family.secretNamed(adminState.value, scope)])
 
   const blocker = await catchExpected(requireOwnAccount(family, region))

@@ -13,6 +13,7 @@ import type { Step } from '../../core/steps/step.js'
 import type { Secret } from '../../core/text/secret.js'
 import { type ReadPasswordOptions, readSource } from '../settings/password-source.js'
 import type { FamilySettings } from '../settings/settings.js'
+import { STATE_KINDS } from '../settings/state-location.js'
 import type { StateBackend } from '../state/backend.js'
 import type { RegionState } from '../state/document.js'
 import { FileBackend } from '../state/file-backend.js'
@@ -154,14 +155,19 @@ export class FamilyStates {
 
   /** Returns the back end of a Region's state. Repeated calls return the same object. */
   backendOf(region: RegionName): StateBackend {
+    return getOrCreate(this.#backends, region, () => this.#createBackend(region))
+  }
+
+  #createBackend(region: RegionName): StateBackend {
     const { family } = this
     const { kind, value } = family.settings.state
     const scope = family.scopeOf(region)
-    return getOrCreate(this.#backends, region, () =>
-      kind === 'file'
-        ? new FileBackend(region, () => this.#findFileKey(scope))
-        : new SecretsManagerBackend(family.secretNamed(value, scope), family.clock),
-    )
+    switch (kind) {
+      case 'secretsmanager':
+        return new SecretsManagerBackend(family.secretNamed(value, scope), family.clock)
+      case 'file':
+        return new FileBackend(region, () => this.#findFileKey(scope))
+    }
   }
 
   /**
@@ -233,11 +239,11 @@ function certificateIn(family: StateDependencies, region: RegionName): string | 
 
 /**
  * Returns the remedy for a state whose format number no release has. Anybody who can write the
- * secret can forge such a number. Returns null for a `file:` state.
+ * secret can forge such a number. Returns null for a state that isn't a secret.
  */
 function remedyForForgery(family: StateDependencies, region: RegionName): string | Step | null {
   const { state, stateName } = family.settings
-  if (state.kind !== 'secretsmanager') return null
+  if (!STATE_KINDS[state.kind].isAwsSecret) return null
   if (stateName === 'admin-state')
     return `This is the admin-state, ${state.value}. Don't empty it, since it may have the only copy of the admins' passwords. If no release has that format, docs/when-it-stops.md says how to restore it.`
   const secret = new AwsSecret(family.aws, family.scopeOf(region), state.value)

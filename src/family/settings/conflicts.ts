@@ -10,6 +10,7 @@ import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { parseSecretSource } from './password-source.js'
 import type { FamilyEntry } from './schema.js'
 import { clusterAndRegionSettingsOf, type FamilySettings, scopeOf, secretIn } from './settings.js'
+import { STATE_KINDS } from './state-location.js'
 
 /** A key whose value is well-formed, but doesn't fit the other settings. */
 interface Conflict {
@@ -211,15 +212,15 @@ function listRegionUses(family: FamilySettings): ResourceUse[] {
   const { state, users, adminState } = family
   const group = adminGroup(family)
   const uses: ResourceUse[] = []
-  if (state.kind === 'file') uses.push({ key: 'state', resource: state.value })
-  if (adminState?.kind === 'file')
+  if (STATE_KINDS[state.kind].isOnHost) uses.push({ key: 'state', resource: state.value })
+  if (adminState && STATE_KINDS[adminState.kind].isOnHost)
     uses.push({ key: 'admin-state', resource: adminState.value, group })
   for (const region of family.regions) {
     const account = accountOrProfile(scopeOf(family, region))
-    if (state.kind === 'secretsmanager') {
+    if (!STATE_KINDS[state.kind].isOnHost) {
       uses.push({ key: 'state', resource: `${state.value} in ${region}`, account })
     }
-    if (adminState?.kind === 'secretsmanager') {
+    if (adminState && !STATE_KINDS[adminState.kind].isOnHost) {
       uses.push({
         key: 'admin-state',
         resource: `${adminState.value} in ${region}`,

@@ -9,8 +9,8 @@ import type {
   ClusterSettings,
   FamilySettings,
   Receiver,
-  StateLocation,
 } from './settings.js'
+import { parseStateLocation } from './state-location.js'
 
 /** The name that replaces `{family}`, and the folder that paths are relative to. */
 interface ResolveContext {
@@ -33,16 +33,14 @@ export function resolveSettings(name: string, entry: FamilyEntry, file: string):
     members,
     backupRegions,
     regions: [...new Set([...members, ...backupRegions].map(({ region }) => region))],
-    // The casts are safe: the schema rejects an empty `users`, and any other kind of state.
+    // The cast is safe, since the schema rejects an empty `users`.
     users: entry.users as [...FamilySettings['users']],
-    state: toSource(entry.state, context) as StateLocation,
+    state: parseStateLocation(entry.state, folder),
     stateName: 'state',
     publishesTo: 'secret',
     repairedBy: 'repair',
     secondAdmin: entry['second-admin'],
-    adminState: entry['admin-state']
-      ? (toSource(entry['admin-state'], context) as StateLocation)
-      : undefined,
+    adminState: entry['admin-state'] ? parseStateLocation(entry['admin-state'], folder) : undefined,
     stateKey: toSource(entry['state-key'], context),
     alternate: entry.alternate,
     secret: entry.secret?.replaceAll('{family}', name) ?? members[0].secret,

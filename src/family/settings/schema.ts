@@ -12,10 +12,10 @@ import {
 } from '../../core/model/hsm-user.js'
 import { UTILITIES } from '../../core/model/utility.js'
 import { PASSWORD_SOURCE_PATTERN, SOURCE_FORMS } from './password-source.js'
+import { STATE_FORMS, STATE_LOCATION_PATTERN } from './state-location.js'
 
 const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 const CLUSTER_FORM = 'REGION/CLUSTER-ID, as lockstep clusters list shows it'
-const STATE_FORM = 'file:DIR or secretsmanager:NAME, not an ARN'
 
 const text = stringMatching(/^[^\0]+$/, 'text')
 const region = parsedString(
@@ -26,12 +26,12 @@ const location = parsedString(parseLocation, CLUSTER_FORM)
 const admin = parsedString(parseAdmin, "an admin's name")
 const passwordSource = stringMatching(PASSWORD_SOURCE_PATTERN, SOURCE_FORMS)
 const state = z
-  .string(`must be ${STATE_FORM}`)
+  .string(`must be ${STATE_FORMS}`)
   .refine((location) => !location.includes('{family}'), {
     error: "can't contain {family}, or renaming the family would lose its passwords",
     abort: true,
   })
-  .regex(/^(secretsmanager:[\w/+=.@-]+|file:.+)$/, `must be ${STATE_FORM}`)
+  .regex(STATE_LOCATION_PATTERN, `must be ${STATE_FORMS}`)
 const secret = stringMatching(
   /^([\w/+=.@-]|\{family\}|\{user\})+$/,
   "a secret's name, such as hsm/payments/{user}, not an ARN",

@@ -5,6 +5,7 @@ import type { GlobalFlags } from '../../core/steps/global-flags.js'
 import type { Signers } from '../../hsm/approvals/signers.js'
 import type { Installation } from '../../hsm/client-config/installation.js'
 import type { PasswordSource } from './password-source.js'
+import { STATE_KINDS, type StateLocation } from './state-location.js'
 
 /**
  * The settings of a cluster, or of a Region that has only backups. Those that lockstep.yaml doesn't
@@ -21,12 +22,6 @@ export interface ClusterOrRegionSettings extends AwsScope {
 export interface ClusterSettings extends ClusterOrRegionSettings {
   readonly clusterId: ClusterId
   readonly role: 'source' | 'destination' | 'cold'
-}
-
-/** Where a state is kept. `value` is the secret's name, or the folder. */
-export interface StateLocation {
-  readonly kind: 'secretsmanager' | 'file'
-  readonly value: string
 }
 
 /** The keys of the shell commands that stop and start applications. */
@@ -202,7 +197,7 @@ export function asksForPassphrase({
   state,
   stateKey,
 }: Pick<FamilySettings, 'state' | 'stateKey'>): boolean {
-  return state.kind === 'file' && stateKey.kind === 'prompt'
+  return STATE_KINDS[state.kind].needsStateKey && stateKey.kind === 'prompt'
 }
 
 /** Tells whether any cluster belongs to both families. */
