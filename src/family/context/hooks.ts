@@ -14,6 +14,19 @@ import {
 import { firstLine, formatDuration, nonBlankLines } from '../../core/text/format.js'
 import { type FamilySettings, type HookName, scopeOf } from '../settings/settings.js'
 
+interface HookRules {
+  /** Whether lockstep terminates the hook when it gets a signal itself. */
+  readonly endsOnSignal: boolean
+  /** Whether terminating the hook, also after `hook-timeout`, ends the processes that it started. */
+  readonly endsChildren: boolean
+}
+
+const HOOK_RULES: Record<HookName, HookRules> = {
+  'before-change': { endsOnSignal: true, endsChildren: true },
+  // Stopped applications are waiting for this hook, and its children may be those applications.
+  'after-change': { endsOnSignal: false, endsChildren: false },
+}
+
 /** The change for which a hook runs. The hook learns of it from its `LOCKSTEP_` variables. */
 export interface HookScope {
   readonly region: RegionName
@@ -51,8 +64,8 @@ export class FamilyHooks {
 
   /**
    * Runs a hook for one Region if the settings have it. The hook acts in that Region's account. In
-   * a job or without a terminal, it's terminated after `hook-timeout`. A signal terminates only
-   * `before-change`.
+   * a job or without a terminal, it's terminated after `hook-timeout`. `HOOK_RULES` says whether a
+   * signal terminates it.
    * @throws {LockstepError} a `HookFailure`, or one of the `AWS_` codes
    */
   async run(name: HookName, { region, users, generation, isJob }: HookScope): Promise<void> {
@@ -71,16 +84,16 @@ export class FamilyHooks {
     const { hookTimeoutMs } = this.family.settings
     const mayAskPerson = !isJob && hasControllingTerminal()
     const timeout = mayAskPerson ? null : AbortSignal.timeout(hookTimeoutMs)
-    const interrupt = name === 'before-change' ? this.family.io.signal : null
+    const { endsOnSignal, endsChildren } = HOOK_RULES[name]
+    const interrupt = endsOnSignal ? this.family.io.signal : null
     const startedAt = this.family.clock.now()
     const { error } = await this.family.runCommand(command, {
       variables,
       output: 'both',
       onOutput: (text) => this.family.io.showHookOutput?.(text),
       signal: AbortSignal.any([timeout, interrupt].filter((signal) => signal !== null)),
-      // The children of `after-change` may be the applications that it has started.
-      endsChildren: name === 'before-change',
-      hasOwnGroup: !mayAskPerson && name === 'before-change',
+      endsChildren,
+      hasOwnGroup: !mayAskPerson && endsChildren,
     })
     if (error === null) return
     const hasTimedOut = timeout?.aborted ?? false

@@ -9,7 +9,13 @@ import { sameName } from '../../core/model/hsm-user.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { parseSecretSource } from './password-source.js'
 import type { FamilyEntry } from './schema.js'
-import { clusterAndRegionSettingsOf, type FamilySettings, scopeOf, secretIn } from './settings.js'
+import {
+  clusterAndRegionSettingsOf,
+  type FamilySettings,
+  HOOK_NAMES,
+  scopeOf,
+  secretIn,
+} from './settings.js'
 import { STATE_KINDS } from './state-location.js'
 
 /** A key whose value is well-formed, but doesn't fit the other settings. */
@@ -127,7 +133,7 @@ function findSecretMistake(family: FamilySettings): Conflict | null {
 
 function findHookMistake({ hooks }: FamilySettings): Conflict | null {
   // This is a mistake even if hooks get no credentials today, since --profile would give them some.
-  for (const key of ['before-change', 'after-change'] as const) {
+  for (const key of HOOK_NAMES) {
     const hook = hooks[key] ?? ''
     // We search only the hook's own text, including its comments. A script or a kubeconfig that
     // sets AWS_PROFILE goes unnoticed, and may still act in lockstep's account.

@@ -25,7 +25,10 @@ export interface ClusterSettings extends ClusterOrRegionSettings {
 }
 
 /** The keys of the shell commands that stop and start applications. */
-export type HookName = 'before-change' | 'after-change'
+export const HOOK_NAMES = ['before-change', 'after-change'] as const
+
+/** One of `HOOK_NAMES`. */
+export type HookName = (typeof HOOK_NAMES)[number]
 
 /** One entry of `notify`. `value` is what follows the colon, and may contain a credential. */
 export interface Receiver {

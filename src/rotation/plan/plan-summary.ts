@@ -18,7 +18,7 @@ import {
   credentialsOf,
   includesCredentials,
 } from '../../family/secrets/credentials.js'
-import { secretOfUser } from '../../family/settings/settings.js'
+import { HOOK_NAMES, secretOfUser } from '../../family/settings/settings.js'
 import { rulesOfLastDecision } from '../../family/state/decisions.js'
 import {
   desiredGeneration,
@@ -74,7 +74,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     storedIn: `${settings.state.kind}:${settings.state.value}`,
     simulated: first !== undefined && (await family.aws.isSimulated(family.scopeOf(first.name))),
     by: plan.caller,
-    hooks: (['before-change', 'after-change'] as const).filter((name) => settings.hooks[name]),
+    hooks: HOOK_NAMES.filter((name) => settings.hooks[name]),
     utility: plan.sessions.client.utility,
     users: [
       ...new Set(
