@@ -176,7 +176,7 @@ export function resultWithoutChange(
   family: FamilyContext,
   allRegions: RegionsByName,
   outcome: Outcome,
-  skip?: Skip,
+  skip: Skip,
 ): ChangeResult {
   const status = computeStatus(family, allRegions, skip)
   return {

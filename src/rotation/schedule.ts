@@ -111,7 +111,7 @@ export async function findDueChange(family: FamilyContext): Promise<DueChange | 
   const earlyMs = Math.min(everyMs * EARLY_FRACTION, MAX_EARLY_MS)
   if (!isResuming && status.dueAt && family.clock.now() < Date.parse(status.dueAt) - earlyMs) {
     const due = `the next rotation is on ${formatMinute(status.dueAt)}`
-    return { ...resultWithoutChange(family, allRegions, 'not-due'), reason: due }
+    return { ...resultWithoutChange(family, allRegions, 'not-due', skip), reason: due }
   }
   if (attempts >= MAX_ATTEMPTS)
     return withoutChange('blocked', `${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
@@ -138,7 +138,7 @@ export async function runDueChange(
   const objection = findObjection(plan, next)
   if (objection === null) return confirmAndApply(plan)
   await plan.sessions.close()
-  return { ...resultWithoutChange(family, allRegions, 'blocked'), ...objection }
+  return { ...resultWithoutChange(family, allRegions, 'blocked', plan.request.skip), ...objection }
 }
 
 /**

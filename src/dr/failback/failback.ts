@@ -112,7 +112,8 @@ async function planFailback(
   const outage = outageOf(regions)
   if (outage === null) {
     // A Region that couldn't be read may be the only one that knows of an outage.
-    const { error } = computeStatus(family, allRegions).regions.find((region) => region.error) ?? {}
+    const status = computeStatus(family, allRegions, skip)
+    const { error } = status.regions.find((region) => region.error) ?? {}
     if (error) throw error
     if (skip.regions.length === 0) return null
     const message = `only a Region that you have skipped can know of an outage of ${family.settings.name}`

@@ -3,7 +3,7 @@ import type { ClusterId, HsmId, RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import { type Cluster, hsmIdsOf } from '../../core/model/cluster.js'
 import { formatUser } from '../../core/model/hsm-user.js'
-import { Skip } from '../../core/model/skip.js'
+import type { Skip } from '../../core/model/skip.js'
 import { formatList, formatMinute } from '../../core/text/format.js'
 import type { FamilyContext } from '../context/family.js'
 import { credentialsOf, hasAllCredentials, includesCredential } from '../secrets/credentials.js'
@@ -179,7 +179,7 @@ const OVERDUE_GRACE_MS = 25 * 60 * 60 * 1000
 export function computeStatus(
   family: FamilyContext,
   allRegions: RegionsByName,
-  skip = Skip.NOTHING,
+  skip: Skip,
   observations: ObservationsByRegion = new Map(),
 ): Status {
   const { settings, clock } = family
