@@ -10,7 +10,7 @@ import type { RegionStatus, Status } from '../family/regions/status.js'
 import type { CommandResult } from '../family/results/command-result.js'
 import { isAfterChangeOwed } from '../family/state/document.js'
 import { LeaseLostError } from '../family/state/stored-state.js'
-import type { ChangeResult } from './model/change.js'
+import { type ChangeResult, isChangeResult } from './model/change.js'
 
 /** How long a `before-change` may take to fail, if a job is to go on with the next family. */
 const MAX_QUICK_FAILURE_MS = 5 * 60_000
@@ -45,7 +45,7 @@ export function reasonToHoldAfter(result: CommandResult | ChangeResult): string 
   const { family, error } = result
   // A takeover may be a failover, and then no Region should be stopped.
   if (error instanceof LeaseLostError) return `another run has taken over ${family}`
-  if (!('status' in result)) return null
+  if (!isChangeResult(result)) return null
   if (hasCode(error, 'LOGIN_REFUSED') && result.undone.length === 0)
     return `a login of ${family} was refused after its change`
   // The status says nothing about a Region that has stopped answering, but the run knows.

@@ -35,7 +35,7 @@ import {
 } from './family-hold.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
-import type { ChangeRequest, ChangeResult } from './model/change.js'
+import { type ChangeRequest, type ChangeResult, isChangeResult } from './model/change.js'
 import { planChange, resultWithoutChange, runChange } from './run-change.js'
 import { findDueChange, runDueChange, stepAfterGivingWay } from './schedule.js'
 
@@ -162,7 +162,7 @@ async function changeInTurn(
       const reason = reasonToHoldAfter(result) ?? (due ? reasonToHoldAfterSlowHook(result) : null)
       if (reason === null) holds.delete(family)
       else holds.set(family, { reason, next: result.next })
-    } else if (!('status' in result) || reasonToHold(result.status) !== null) {
+    } else if (!isChangeResult(result) || reasonToHold(result.status) !== null) {
       // Since this run began, another may have taken the family's lease, or left it stopped. A hold
       // is never lifted here, because a read that fails looks the same as a family that works.
       const hold = await readHold(family, skip, due)

@@ -3,7 +3,7 @@ import type { Skip } from '../../src/core/model/skip.js'
 import { Families } from '../../src/family/context/families.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import type { CommandResult } from '../../src/family/results/command-result.js'
-import type { ChangeResult } from '../../src/rotation/model/change.js'
+import { type ChangeResult, isChangeResult } from '../../src/rotation/model/change.js'
 import { type RotateAllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
 import { isHook } from '../world/calls.js'
 import { US } from '../world/layout.js'
@@ -61,7 +61,7 @@ export async function rotateWithNeighbor(
     checker.fail(9, `run ${pid} stops ${working.region}, although another family is stopped`)
 
   const result = results.find((candidate) => candidate.family === family.settings.name)
-  if (result && 'status' in result) return result
+  if (result && isChangeResult(result)) return result
   throw result?.error ?? new LockstepError('SETTINGS_INVALID', 'the family has no "every"')
 }
 

@@ -13,7 +13,7 @@ import { isAboutKeys } from '../../family/results/findings.js'
 import type { UnfinishedChangeKind } from '../../family/state/document.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { formatTargetCount } from '../../hsm/api/target.js'
-import type { ChangeResult, PlanSummary } from '../../rotation/model/change.js'
+import { type ChangeResult, isChangeResult, type PlanSummary } from '../../rotation/model/change.js'
 import { type Marked, problem, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
@@ -68,7 +68,7 @@ export function changeView(verb = 'Rotated'): ResultView<CommandResult | ChangeR
     },
     firstSteps: (result) => [...stepsToStart(result), ...stepsForAddedUsers(result)],
     problems(result) {
-      if (!('status' in result)) return []
+      if (!isChangeResult(result)) return []
       const { outcome, error, status, findings, next } = result
       if (error) return isDeliberate(error) ? [] : [errorProblem(error, error.remedy)]
       if (outcome === 'blocked') return warnOfStopped(status)

@@ -21,6 +21,7 @@ import {
   sortBySeverity,
   withNextStep,
 } from '../../family/results/findings.js'
+import { isChangeResult } from '../../rotation/model/change.js'
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import type { FamilyFailover } from './family-failover.js'
 import type { OutageWrite } from './record-outage.js'
@@ -68,7 +69,7 @@ export function concludeFailover(
   )
   const changed =
     repairs.some((repair) => repair.changed) || startResults.some(({ hasSent }) => hasSent)
-  const change = repairs.findLast((repair) => 'status' in repair) ?? null
+  const change = repairs.findLast(isChangeResult) ?? null
   const error = [...repairs, ...startResults].find((result) => result.error)?.error ?? null
   const failover = {
     family: family.settings.name,

@@ -185,3 +185,11 @@ export interface ChangeResult extends CommandResult {
   readonly undone: readonly RegionName[]
   readonly status: Status
 }
+
+/**
+ * Tells whether a family's result is that of a change, even of one that had nothing to do. Otherwise
+ * the command has failed for that family or hasn't reached it, so its status is unknown.
+ */
+export function isChangeResult(result: CommandResult): result is ChangeResult {
+  return 'status' in result
+}
