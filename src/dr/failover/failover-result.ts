@@ -10,7 +10,7 @@ import type { RegionName } from '../../core/ids.js'
 import { formatList } from '../../core/text/format.js'
 import type { RunFacts } from '../../family/next-step/facts.js'
 import { nextStep } from '../../family/next-step/next-step.js'
-import { owesAfterChange } from '../../family/regions/condition.js'
+import { isStoppedOrOwesAfterChange } from '../../family/regions/condition.js'
 import { outageOf } from '../../family/regions/region.js'
 import {
   type Finding,
@@ -120,7 +120,7 @@ function outcomeOf(
   const allWork =
     runningRegions.length > 0 &&
     runningRegions.every(
-      (health) => checkedCondition(health) === 'works' && !owesAfterChange(health),
+      (health) => checkedCondition(health) === 'works' && !isStoppedOrOwesAfterChange(health),
     )
   return allWork && (repairs.length === 0 || !checked.some(needsRepair)) ? 'done' : 'partial'
 }
@@ -130,7 +130,7 @@ function settingsFindings({ family, request, checked }: FamilyFailover): Finding
   if (!request.settingsError) return []
   const findings = new Findings(null)
   findings.addError(request.settingsError, 'error')
-  const owing = formatList(checked.filter(owesAfterChange).map(({ name }) => name))
+  const owing = formatList(checked.filter(isStoppedOrOwesAfterChange).map(({ name }) => name))
   if (owing && family.settings.hasMisplacedAfterChange) {
     const message = `no after-change has run in ${owing}, so applications may be down there`
     findings.add(
@@ -225,7 +225,7 @@ function stepFacts(
     change?.outcome === 'partial' &&
     brokenRegions.some(
       (health) =>
-        (owesAfterChange(health) && !run.family.settings.hasMisplacedAfterChange) ||
+        (isStoppedOrOwesAfterChange(health) && !run.family.settings.hasMisplacedAfterChange) ||
         health.region?.state.document.generations.length === 0,
     )
   const newUser = findings.find(({ code }) => code === 'USER_CREATED')

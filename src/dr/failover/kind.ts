@@ -7,7 +7,7 @@ import { rerunStep } from '../../core/io/io.js'
 import { sameUser } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
 import type { Step } from '../../core/steps/step.js'
-import { CONDITIONS, owesAfterChange } from '../../family/regions/condition.js'
+import { CONDITIONS, isStoppedOrOwesAfterChange } from '../../family/regions/condition.js'
 import {
   driftedCredentials,
   publishedCredentials,
@@ -83,7 +83,7 @@ function needsFailover(
   const unknownUsers = identitiesWithoutPassword(settings, stored).flat()
   const isServed = ({ user }: Credential) => !unknownUsers.some((other) => sameUser(other, user))
   if (driftedCredentials(settings, region, region.state.document).some(isServed)) return false
-  if (started.includes(region.name) || owesAfterChange(listed)) return true
+  if (started.includes(region.name) || isStoppedOrOwesAfterChange(listed)) return true
   const published = publishedCredentials(settings, region).filter(isServed)
   return CONDITIONS[conditionInChange(context, listed, published)].needsRepair
 }
@@ -95,7 +95,7 @@ function owesOnlyAfterChange(
   credentials: readonly Credential[],
 ): boolean {
   return (
-    owesAfterChange(listed) &&
+    isStoppedOrOwesAfterChange(listed) &&
     !CONDITIONS[conditionInChange(context, listed)].needsRepair &&
     includesCredentials(publishedCredentials(context.family.settings, listed.region), credentials)
   )

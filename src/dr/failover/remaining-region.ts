@@ -15,7 +15,11 @@ import type { FamilyContext } from '../../family/context/family.js'
 import { countKeys } from '../../family/keys/compare-keys.js'
 import { deliverPasswordStep } from '../../family/next-step/delivery.js'
 import type { Condition } from '../../family/regions/condition.js'
-import { CONDITIONS, owesAfterChange, owesConfiguredHook } from '../../family/regions/condition.js'
+import {
+  CONDITIONS,
+  isStoppedOrOwesAfterChange,
+  owesConfiguredHook,
+} from '../../family/regions/condition.js'
 import { startedClusters } from '../../family/regions/targets.js'
 import { type Finding, sortBySeverity } from '../../family/results/findings.js'
 import { isPending } from '../../family/state/history.js'
@@ -66,7 +70,11 @@ export async function checkRemainingRegion(
 export function needsRepair(health: RegionHealth): boolean {
   // Even a Region that works needs its lease taken, so that the other run can't stop it later.
   const isInUse = health.findings.has('IN_USE')
-  return isInUse || owesAfterChange(health) || CONDITIONS[checkedCondition(health)].needsRepair
+  return (
+    isInUse ||
+    isStoppedOrOwesAfterChange(health) ||
+    CONDITIONS[checkedCondition(health)].needsRepair
+  )
 }
 
 /**

@@ -93,10 +93,15 @@ export function isStopped({ region }: { readonly region: Region }): boolean {
 }
 
 /**
- * Tells whether a Region's state says that `after-change` has yet to succeed there. Unless the
- * Region is also stopped, that has no bearing on its condition, which its logins decide.
+ * Tells whether a Region's state says that `after-change` has yet to succeed there, which is
+ * always so in a stopped Region. In any other, it has no bearing on the condition, which the logins
+ * decide.
  */
-export function owesAfterChange({ region }: { readonly region: Region | null }): boolean {
+export function isStoppedOrOwesAfterChange({
+  region,
+}: {
+  readonly region: Region | null
+}): boolean {
   return region !== null && isAfterChangeOwed(region.state.document)
 }
 

@@ -10,7 +10,7 @@ import {
 import { inPhase } from '../../core/io/in-phase.js'
 import { formatDuration } from '../../core/text/format.js'
 import { HookFailure } from '../../family/context/hooks.js'
-import { isStopped, owesAfterChange } from '../../family/regions/condition.js'
+import { isStopped, isStoppedOrOwesAfterChange } from '../../family/regions/condition.js'
 import {
   appIdentitiesOf,
   credentialFor,
@@ -109,7 +109,7 @@ export async function stopApplications(
 export async function startApplications(stage: StageRun, toPublish = stage.goals): Promise<void> {
   const { family, goals, kind, retries } = stage
   await inEachRegion(stage, toPublish, { phase: 'publish' }, (goal) => publish(stage, goal))
-  const toRestart = goals.filter(owesAfterChange)
+  const toRestart = goals.filter(isStoppedOrOwesAfterChange)
   for (const goal of toRestart) await inEachRegion(stage, [goal], null, () => restart(stage, goal))
   // Repeat failed hooks only after every Region has had its first try, so that a hook that keeps
   // failing doesn't hold up the other Regions.

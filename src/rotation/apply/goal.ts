@@ -1,5 +1,5 @@
 import type { Credential } from '../../core/model/password.js'
-import { isStopped, owesAfterChange } from '../../family/regions/condition.js'
+import { isStopped, isStoppedOrOwesAfterChange } from '../../family/regions/condition.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import type { Generation, RegionState, UnfinishedChangeKind } from '../../family/state/document.js'
 import { countsAsStopped } from '../../family/state/document.js'
@@ -58,7 +58,7 @@ export interface RegionGoal extends RegionWithUsers {
  * help them. That isn't so if they may be running, and this run is about to stop them.
  */
 export function awaitsRestart(goal: RegionGoal): boolean {
-  return isStopped(goal) || (owesAfterChange(goal) && goal.downtime !== 'stop')
+  return isStopped(goal) || (isStoppedOrOwesAfterChange(goal) && goal.downtime !== 'stop')
 }
 
 /** Tells whether an earlier run had left a Region stopped when this run began. */

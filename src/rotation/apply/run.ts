@@ -3,7 +3,7 @@ import type { ClusterId, RegionName } from '../../core/ids.js'
 import { inPhase } from '../../core/io/in-phase.js'
 import type { PhaseScope } from '../../core/io/io.js'
 import type { LoginGuard } from '../../family/logins/login-guard.js'
-import { owesAfterChange } from '../../family/regions/condition.js'
+import { isStoppedOrOwesAfterChange } from '../../family/regions/condition.js'
 import type { Finding } from '../../family/results/findings.js'
 import { includesCredentials } from '../../family/secrets/credentials.js'
 import type { RegionWithUsers } from '../model/change-context.js'
@@ -83,7 +83,7 @@ export function initialProgress(
 ): RunProgress {
   // Without `before-change`, a person may have stopped any Region's applications.
   const running = family.settings.hooks['before-change']
-    ? regions.filter((regionPlan) => !owesAfterChange(regionPlan))
+    ? regions.filter((regionPlan) => !isStoppedOrOwesAfterChange(regionPlan))
     : []
   return {
     begun: new Map(),

@@ -5,7 +5,7 @@ import {
   CONDITIONS,
   isRefusing,
   isStopped,
-  owesAfterChange,
+  isStoppedOrOwesAfterChange,
 } from '../../family/regions/condition.js'
 import { publishedCredentials } from '../../family/regions/region.js'
 import { hasAllCredentials } from '../../family/secrets/credentials.js'
@@ -60,9 +60,11 @@ export function stagesOf<T extends RegionWithUsers>(
   )
   return [
     regions.filter(isStopped),
-    ...usual.map((stage) => stage.filter(owesAfterChange)),
+    ...usual.map((stage) => stage.filter(isStoppedOrOwesAfterChange)),
     ...usual.map((stage) =>
-      stage.filter((listedRegion) => isUrgent(listedRegion) && !owesAfterChange(listedRegion)),
+      stage.filter(
+        (listedRegion) => isUrgent(listedRegion) && !isStoppedOrOwesAfterChange(listedRegion),
+      ),
     ),
     ...usual.map((stage) => stage.filter((listedRegion) => !isUrgent(listedRegion))),
   ].filter((stage) => stage.length > 0)
