@@ -75,6 +75,7 @@ export class Checker {
     this.#takeovers = new TakeoverChecker(world, (reason) => this.fail(1, reason))
     const facts = {
       writerOf: (region: string) => this.#writers.get(region)?.pid,
+      wasTakenOver: (pid: number, region: string) => this.#takeovers.wasTakenOver(pid, region),
       isExcused: (region: string) => world.hsms.in(region).some((hsm) => this.#excusedAt.has(hsm)),
     }
     this.#stages = new StageChecker(world, facts, this.failovers, (promise, reason) =>
@@ -162,6 +163,7 @@ export class Checker {
 
   /** Checks what a run has returned or thrown. */
   onRunEnd(run: StartedCommand, result: Claims | Error): void {
+    if (run.process.sessions.size > 0) this.fail(4, `run ${run.process.pid} leaves a session open`)
     this.#refusals.onRunEnd(run)
     this.restarts.onRunEnd(run, result instanceof Error ? null : result)
     if (result instanceof LockstepError) return
@@ -218,8 +220,9 @@ export class Checker {
       this.#stopped.delete(region)
       this.#restarting.delete(region)
     }
-    // Exception "late-hook": a hook of a run that was taken over can still finish.
-    if (this.#writers.get(region)?.pid !== pid) this.excuse(region)
+    // Exception "late-hook": a hook of a run that was taken over can still finish. It may stop the
+    // applications, or start them with a password that locks their user.
+    if (this.#takeovers.wasTakenOver(pid, region)) this.excuse(region)
     else if (name === 'before-change') this.#stopped.add(region)
     else if (hasStarted)
       this.#requireAccepted(1, region, this.world.applications.running.get(region) ?? [])

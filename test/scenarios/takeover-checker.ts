@@ -41,6 +41,11 @@ export class TakeoverChecker {
     this.#adminWrites.set(clusterId, call)
   }
 
+  /** Tells whether another run has taken a Region's lease since this run had it. */
+  wasTakenOver(pid: number, region: string): boolean {
+    return this.#lostAt.has(`${pid} ${region}`)
+  }
+
   #recordLease({ pid, region = '', secret }: Call): void {
     if (secret !== STATE && secret !== ADMIN_STATE) return
     const key = `${region} ${secret}`

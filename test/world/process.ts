@@ -47,9 +47,14 @@ export class Process<Result = unknown> implements Clock, Io {
     setMaxListeners(0, this.signal)
   }
 
-  /** Lets time pass until the run has ended, is killed or is suspended. */
+  /**
+   * Lets time pass until the run has ended, is killed or is suspended.
+   * @throws {Error} if it has ended with a session open, in which an admin may still be logged in
+   */
   async stopped(): Promise<this> {
     await this.time.passUntil(() => this.state !== 'running')
+    if (this.state === 'ended' && this.sessions.size > 0)
+      throw new Error(`run ${this.pid} has ended without closing its sessions with the HSMs`)
     return this
   }
 
