@@ -1,4 +1,4 @@
-import { readdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from '@jest/globals'
 import { MAX_REASON_LENGTH } from '../../src/family/state/document.js'
@@ -96,6 +96,25 @@ describe('a change', () => {
     expect(exitCode).toBe(3)
     expect(stderr).toContain('FILE_UNUSABLE')
     expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+
+  test('only their owner can read the files of --events and --transcript', async () => {
+    const [events, transcript] = [join(fleet.dir, 'new.jsonl'), join(fleet.dir, 'new.txt')]
+    await run('repair payments --dry-run', '--events', events, '--transcript', transcript)
+    expect((await stat(events)).mode & 0o777).toBe(0o600)
+    expect((await stat(transcript)).mode & 0o777).toBe(0o600)
+  })
+
+  test.each([
+    ['rotate:start payments', 'plan.notes'],
+    ['rotate:start --all', 'families.0.plan.notes'],
+    ['rotate:resume --all', 'families.0.plan.notes'],
+  ])('the JSON of %s has sentences in %s', async (line, path) => {
+    if (line.includes('resume')) await run('rotate:start payments -y --pause-before eu-west-1')
+    const { hsms } = await fleet.check('CU:app_crypto', 'TEST-old-1')
+    // A skipped HSM gives the plan a note.
+    const { stdout } = await run(`${line} --dry-run --json --skip ${hsms.at(-1)?.hsmId}`)
+    expect(JSON.parse(stdout)).toHaveProperty(path, [expect.any(String)])
   })
 
   test("--events doesn't follow a link", async () => {

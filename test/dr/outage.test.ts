@@ -484,6 +484,18 @@ describe('a failback', () => {
     }
   })
 
+  test("that is killed while it ends the outage doesn't revive an earlier, opposite one", async () => {
+    const world = await rotatedWorld(TWO_REGIONS)
+    await failOverFrom(world, [EU])
+    await failOverFrom(world, [US])
+    const failback = startFailback(world)
+    world.calls.onArrived = ({ region = '' }) => {
+      if (world.state(region)?.outages.at(-1)?.ended) failback.kill()
+    }
+    await failback.stopped()
+    expect(await readLostRegions(world)).toEqual([US])
+  })
+
   test('takes a password that was set by hand in the returning Region', async () => {
     const world = await failedOverWorld()
     world.hsms.setPassword(USER, MANUAL_PASSWORD, US)

@@ -136,14 +136,18 @@ describe('keys sync', () => {
     expect(world.hsms.labelsIn(US)).toEqual(LABELS)
   })
 
-  test("a key that the utility calls copied isn't, unless a listing shows it", async () => {
-    const world = await withNewKeys()
-    world.calls.at(
-      { name: 'listKeys', region: EU },
-      () => world.hsms.in(EU)[0]?.hsm.keys.clear(),
-      3,
-    )
-    expect((await sync(world)).outcome).toBe('partial')
+  test.each<[string, (world: World) => unknown]>([
+    ['on no HSM', ({ hsms }) => hsms.in(US).map(({ hsm }) => hsm.keys.clear())],
+    ['on only one HSM', ({ hsms }) => hsms.in(US)[1]?.hsm.keys.clear()],
+    ['without its other user', ({ hsms }) => hsms.shareKeys([], US)],
+  ])('a key that the utility calls copied has failed if a listing shows it %s', async (_, spoil) => {
+    const world = await rotatedWorld({ users: [USER, 'partner'] })
+    world.hsms.makeKey(EU, 'aes', { sharedWith: ['partner'] })
+    world.calls.onArrived = ({ name }) => name === 'replicateKey' && spoil(world)
+    expect(await sync(world, { from: [EU], to: [US] })).toMatchObject({
+      outcome: 'partial',
+      keys: [{ result: 'failed' }],
+    })
   })
 
   test("a failure counts even if the listing leaves out the HSM that lacks the key's owner", async () => {

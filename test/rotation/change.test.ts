@@ -759,12 +759,19 @@ describe('leases', () => {
     expect(workingRegions(world)).toEqual(ALL)
   })
 
-  test('a long run renews its leases, and writes nothing more after one was taken', async () => {
+  test('a run renews its leases while it waits for a hook', async () => {
+    const world = new World({ hooks: true })
+    world.calls.latencyMs = ({ name }) => (name === 'before-change' ? 30 * MINUTE : 50)
+    const rotation = world.startChange('rotate')
+    await world.time.pass(20 * MINUTE)
+    expect((await errorOf(world.change('repair'))).code).toBe('IN_USE')
+    expect((await rotation.result()).outcome).toBe('done')
+  })
+
+  test('a run writes nothing more after one of its leases was taken', async () => {
     const world = new World({ settings: { bakeTimeMs: 60 * MINUTE } })
     const baking = world.startChange('rotate')
-    await world.time.pass(40 * MINUTE)
-    expect((await errorOf(world.change('repair'))).code).toBe('IN_USE')
-
+    await world.time.pass(MINUTE)
     await world.change('repair', { takeOver: true, skip: skipping(EU, AP) })
     expect((await errorOf(baking.result())).code).toBe('IN_USE')
     expect(world.hsms.accept(USER, FIRST_PASSWORD, AP)).toBe(true)

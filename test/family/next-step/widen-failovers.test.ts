@@ -3,8 +3,11 @@ import { checkFamilies } from '../../../src/check/check-family.js'
 import type { RegionName } from '../../../src/core/ids.js'
 import { commandsAsText } from '../../../src/core/steps/command.js'
 import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
+import { failBack } from '../../../src/dr/failback/failback.js'
 import { failOver } from '../../../src/dr/failover/failover.js'
 import type { Families } from '../../../src/family/context/families.js'
+import { syncKeys } from '../../../src/key-sync/sync-keys.js'
+import { rotateAll } from '../../../src/rotation/rotate-all.js'
 import { readStatusReport } from '../../../src/status/status-report.js'
 import { skipping } from '../../harness/skip.js'
 import { AP, EU, US } from '../../world/layout.js'
@@ -13,11 +16,27 @@ import { manyFamilies } from '../../world/many-families.js'
 const EVERYWHERE = [0, 1, 2]
 const decline = async () => false
 
-test('families that have lost the same Region get one failover, whatever a family elsewhere does', async () => {
+test.each<[string, (families: Families) => Promise<unknown>]>([
+  ['the status', readStatusReport],
+  ['a check', checkFamilies],
+  ['a rotation', (families) => rotateAll(families, { confirm: decline })],
+])('after %s, families that have lost the same Region get one failover, whatever a family elsewhere does', async (_, command) => {
   const { world, failoversOf } = await rotatedFamilies({ a: EVERYWHERE, b: [0, 1], c: [1, 2] })
   world.setLost(US)
-  expect(await failoversOf(readStatusReport)).toEqual([`--all --lost ${US}`])
-  expect(await failoversOf(checkFamilies)).toEqual([`--all --lost ${US}`])
+  expect(await failoversOf(command)).toEqual([`--all --lost ${US}`])
+})
+
+test.each<[string, (families: Families) => Promise<unknown>]>([
+  ['a failback', (families) => failBack(families, { confirm: decline, confirmKeys: decline })],
+  [
+    'a sync',
+    (families) => syncKeys(families, { from: [EU], to: [US], dryRun: false, confirm: decline }),
+  ],
+])('after %s, families that have lost the same second Region get one failover', async (_, command) => {
+  const { world, lose, failoversOf } = await rotatedFamilies({ a: EVERYWHERE, b: EVERYWHERE })
+  for (const name of ['a', 'b']) await lose(name, [US])
+  world.setLost(AP)
+  expect(await failoversOf(command)).toEqual([`--all --lost ${US} --lost ${AP}`])
 })
 
 test('an unfinished failover is repeated for all families if they have lost the same', async () => {

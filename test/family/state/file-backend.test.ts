@@ -40,13 +40,21 @@ test("a folder that can't be written is this host's fault, and not the Region's"
   expect((await errorOf(append('text'))).code).toBe('FILE_UNUSABLE')
 })
 
-test("a state's file is encrypted and private, and no output replaces it", async () => {
+test("a state's file is encrypted, and no output replaces it", async () => {
   await append('TEST-text')
   const path = join(folder, REGION, '1.age')
   expect(await readFile(path, 'latin1')).not.toContain('TEST-text')
-  expect((await stat(path)).mode & 0o777).toBe(0o600)
   await errorOf(writeFileAtomically(path, 'a report'))
   expect((await openState().read()).text?.reveal()).toBe('TEST-text')
+})
+
+test.each([
+  ['key.age', 0o600],
+  [REGION, 0o700],
+  [`${REGION}/1.age`, 0o600],
+])('only its owner can read %s', async (name, mode) => {
+  await append('text')
+  expect((await stat(join(folder, name))).mode & 0o777).toBe(mode)
 })
 
 test('of writers that race, also for the first key, one wins and all see its text', async () => {

@@ -122,6 +122,16 @@ describe('the undo', () => {
     expect(world.acceptsPublished(US)).toBe(true)
   })
 
+  test("after it was killed, a resume waits until its write can't arrive anymore", async () => {
+    const world = new World()
+    world.calls.at({ name: 'setPassword' }, 'partial')
+    world.calls.at({ name: 'setPassword' }, 'kill-late', 2)
+    await world.startChange('rotate').stopped()
+    expect((await world.change('resume', { takeOver: true })).outcome).toBe('done')
+    await world.time.pass(RESPONSE_TIMEOUT_MS)
+    expect(world.acceptsPublished(US)).toBe(true)
+  })
+
   test('if an undo fails, the Region stays stopped, and its state claims no password', async () => {
     const world = new World({ hooks: true })
     world.applications.startStray(world.hsms.in(US)[1]?.hsmId ?? '', world.published(US))
@@ -296,6 +306,8 @@ describe('a broken connection', () => {
 
   test('if the second write gets no answer either, the undo waits until neither can arrive', async () => {
     const world = new World({ hooks: true })
+    // Applications that had started by then would be logged in, and so block the late writes.
+    world.calls.latencyMs = ({ name }) => (name === 'after-change' ? 30_000 : 50)
     for (const nth of [1, 2]) world.calls.at({ name: 'setPassword' }, 'drop-late', nth)
     expect((await world.change('rotate')).undone).toEqual([US])
     await world.time.pass(RESPONSE_TIMEOUT_MS)
