@@ -9,9 +9,10 @@ import { type KeySyncRequest, type KeySyncResult, syncKeys } from '../../src/key
 import { errorOf } from '../assertions/errors.js'
 import { commandsIn, expectScreen, stepText, textOf } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
-import { callNumbers } from '../world/each-call.js'
-import { ADMIN_SECRET, AP, EU, INACTIVE, type Layout, US, USER } from '../world/layout.js'
-import { asFamilies } from '../world/recovery.js'
+import { callNumbers, TWO_REGIONS } from '../world/each-call.js'
+import { ADMIN_SECRET, AP, B, EU, INACTIVE, type Layout, STATE, US, USER } from '../world/layout.js'
+import { manyFamilies } from '../world/many-families.js'
+import { asFamilies, failOverOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
 
 const LABELS = ['aes', 'pair', 'pair']
@@ -110,7 +111,10 @@ describe('keys sync', () => {
     ['declined', { confirm: async () => false }],
   ])('copies nothing if it is only %s', async (outcome, request) => {
     const world = await withNewKeys()
-    expect((await sync(world, request)).outcome).toEqual(outcome)
+    expect(await sync(world, { ...request, except: ['aes'] })).toMatchObject({
+      outcome,
+      changed: false,
+    })
     expect(labelsByRegion(world)).toEqual([LABELS, [], []])
   })
 
@@ -371,6 +375,22 @@ describe('keys sync', () => {
     expect(await process.result()).toMatchObject({ outcome: 'failed', error: { code: 'IN_USE' } })
   })
 
+  test.each([
+    'listKeys',
+    'replicateKey',
+  ])("doesn't log in as the next user if a lease appears during %s", async (slowCall) => {
+    const world = await rotatedWorld({ ...TWO_REGIONS, users: [USER, 'app_batch'] })
+    for (const owner of [USER, 'app_batch']) world.hsms.makeKey(US, owner, { owner })
+    world.calls.latencyMs = ({ name }) => (name === slowCall ? 60_000 : 50)
+    const process = startSync(world)
+    await world.time.pass(10_000)
+    world.calls.at({ name: 'setPassword' }, 'suspend')
+    await world.startChange('rotate').stopped()
+    world.calls.all.length = 0
+    expect((await process.result()).error?.code).toBe('IN_USE')
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
+  })
+
   test("doesn't call a skipped Region, and isn't done", async () => {
     const world = await withNewKeys(EU)
     expect((await sync(world, { from: [EU], skip: skipping(US) })).outcome).toBe('partial')
@@ -407,4 +427,96 @@ describe('keys sync', () => {
     ]
     expect((await errorOf(sync(await rotatedWorld({ clusters })))).code).toBe('USAGE')
   })
+})
+
+describe('a sync that is cut short', () => {
+  test('by a signal copies no further key, and pauses', async () => {
+    const world = await withNewKeys()
+    world.calls.at({ name: 'replicateKey' }, 'signal')
+    expect((await sync(world, { to: [EU] })).outcome).toBe('paused')
+    expect(world.hsms.labelsIn(EU)).toHaveLength(1)
+  })
+
+  test.each([
+    ['replicateKey', ['sent', 'shared']],
+    ['shareKey', ['copied', 'sent']],
+  ])('at %s reports the error, and that the command was sent', async (name, results) => {
+    const world = await rotatedWorld({ alternate: true })
+    world.hsms.makeKey(US, 'aes')
+    world.calls.at({ name }, 'drop-after')
+    const { error, keys } = await sync(world, { to: [EU] })
+    expect(error?.code).toBe('HSM_UNREACHABLE')
+    expect(keys.map(({ result }) => result)).toEqual(results)
+  })
+
+  test("in its last comparison isn't done, although every key was copied", async () => {
+    const world = await withNewKeys()
+    world.calls.at({ name: 'replicateKey' }, () =>
+      world.calls.at({ name: 'listKeys', region: US }, 'drop-before'),
+    )
+    expect((await sync(world)).outcome).toBe('partial')
+    expect(labelsByRegion(world)).toEqual([LABELS, LABELS, LABELS])
+  })
+
+  test("while it lists the inactive user's keys doesn't blame that user's password", async () => {
+    const world = await rotatedWorld({ alternate: true })
+    // After a second rotation, the inactive user is the last to be listed.
+    await world.change('rotate')
+    world.calls.at({ name: 'listKeys', region: EU }, 'drop-before', 2)
+    expect((await sync(world)).error?.code).toBe('HSM_UNREACHABLE')
+  })
+})
+
+test.each<[string, (world: World) => unknown, string]>([
+  ['a damaged state', ({ cloud }) => cloud.write(EU, STATE, 'damaged'), 'STATE_UNUSABLE'],
+  [
+    "a state that can't record a refusal",
+    ({ calls }) => calls.at({ name: 'PutSecretValue' }, 'deny', 'always'),
+    'AWS_DENIED',
+  ],
+  [
+    "another cluster's address",
+    ({ hsms }) => Object.assign(hsms.add(B), { address: hsms.in(US)[0]?.address }),
+    'CLUSTER_UNUSABLE',
+  ],
+  [
+    'another FIPS mode',
+    ({ hsms }) => Object.assign(hsms.fleet.clusters[1] ?? {}, { mode: 'NON_FIPS' }),
+    'NOT_A_CLONE',
+  ],
+  [
+    'an open outage',
+    (world) => world.run((family) => failOverOne(family, { lost: [EU], confirm: world.confirm })),
+    'USAGE',
+  ],
+])("a sync doesn't log in if its destination has %s", async (_, prepare, code) => {
+  const world = await withNewKeys()
+  await prepare(world)
+  const process = startSync(world, { to: [EU, AP] })
+  expect((await process.result()).error?.code).toBe(code)
+  expect(world.calls.matching({ pid: process.pid, name: 'login' })).toEqual([])
+})
+
+test("a sync refuses a Region of --to that the family doesn't have, even beside one that it has", async () => {
+  const world = await withNewKeys(US, TWO_REGIONS)
+  expect((await errorOf(sync(world, { to: [EU, AP] }))).code).toBe('USAGE')
+})
+
+test('a key of --except is neither copied nor shared', async () => {
+  const world = await rotatedWorld({ alternate: true })
+  world.hsms.makeKey(US, 'retired')
+  expect(
+    (await sync(world, { except: ['retired'] })).keys.filter(({ shareWith }) => shareWith),
+  ).toEqual([])
+  expect(world.hsms.hasKey(INACTIVE, US)).toBe(false)
+  expect(world.hsms.labelsIn(EU)).toEqual([])
+})
+
+test('a sync of several families copies the keys of each', async () => {
+  const { world, run, open } = manyFamilies({ a: [0, 4], b: [0, 4], c: [0, 4] })
+  await run()
+  for (const owner of ['a', 'c']) world.hsms.makeKey(US, `of ${owner}`, { owner })
+  const request = { from: [], to: [], dryRun: false, confirm: async () => true }
+  await world.run(async (family) => syncKeys(await open(family, ['a', 'b', 'c']), request))
+  expect(world.hsms.labelsIn(EU)).toEqual(['of a', 'of c'])
 })
