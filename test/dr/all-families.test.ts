@@ -147,3 +147,18 @@ test('a resume of all families is blocked for the others while one is left stopp
   )
   expect(results.map(({ outcome }) => outcome)).toEqual(['paused', 'blocked'])
 })
+
+test("a failback doesn't end an outage that was declared again while a person read the plans", async () => {
+  const { world, open, failOverAll } = await rotatedFamilies()
+  await failOverAll()
+  const confirm = () => world.time.wait(60_000).then(() => true)
+  const failback = world.start(async (family) =>
+    failBack(await open(family, NAMES), { all: true, confirm, confirmKeys: confirm }),
+  )
+  await world.time.pass(10_000)
+  await failOverAll()
+  expect((await failback.result()).map(({ error }) => error?.code)).toEqual(
+    NAMES.map(() => 'IN_USE'),
+  )
+  expect(world.state(EU, 'a')?.outages.at(-1)?.ended).toBeNull()
+})

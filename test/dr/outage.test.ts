@@ -432,6 +432,60 @@ describe('a failback', () => {
     expect((await runFailback(world)).change?.working).toEqual([])
   })
 
+  test('says that Regions have returned, and since when they work, only once it has ended', async () => {
+    const world = await failedOverWorld(TWO_REGIONS)
+    expect(await runFailback(world, { confirmKeys: async () => false })).toMatchObject({
+      returned: [],
+      regions: [{ workedAt: null }, { workedAt: null }],
+    })
+    expect(await runFailback(world)).toMatchObject({
+      returned: [US],
+      regions: [{ workedAt: expect.any(String) }, { workedAt: expect.any(String) }],
+    })
+  })
+
+  test("keeps the outage open if it can't compare the keys again after copying them", async () => {
+    const world = await failedOverWorld(TWO_REGIONS)
+    world.calls.at({ name: 'replicateKey' }, () =>
+      world.calls.at({ name: 'listKeys', region: EU }, 'drop-before'),
+    )
+    expect((await runFailback(world)).outcome).toBe('paused')
+    expect(await readLostRegions(world)).toEqual([US])
+  })
+
+  test('keeps the outage open if a second returning Region has failed since its login', async () => {
+    const world = await failedOverWorld()
+    await failOverFrom(world, [US, AP])
+    world.hsms.lock(USER, US)
+    world.calls.at({ name: 'replicateKey', region: AP }, 'drop-before')
+    expect((await runFailback(world)).outcome).toBe('paused')
+    expect(world.applicationsWork(US)).toBe(true)
+    expect(await readLostRegions(world)).toEqual([US, AP])
+  })
+
+  test("doesn't call the outage over if the only Region that knows of it stops answering", async () => {
+    const world = await failedOverWorld(TWO_REGIONS)
+    world.calls.at({ name: 'replicateKey' }, () => world.setLost(EU))
+    expect((await runFailback(world)).isOver).toBe(false)
+  })
+
+  test('starts the applications although its connections were dropped while a person read the keys', async () => {
+    const { world, keysAtStarts } = await failedOverAndBehind(TWO_REGIONS)
+    async function confirmKeys(): Promise<boolean> {
+      world.processes.at(-1)?.dropConnections()
+      return true
+    }
+    expect((await runFailback(world, { confirmKeys })).outcome).toBe('done')
+    expect(keysAtStarts).toEqual([['new']])
+  })
+
+  test('that pauses keeps --no-keys in its step, so that no deleted key comes back', async () => {
+    const { world } = await failedOverAndBehind(TWO_REGIONS)
+    world.calls.at({ name: 'setPassword' }, 'deny')
+    const { next } = await runFailback(world, { keys: false })
+    expect(commandsIn(next)).toEqual([`${FAILBACK} --no-keys`])
+  })
+
   test('copies nothing if --except has a typo', async () => {
     const world = await failedOverWorld()
     const { error, next } = await runFailback(world, { except: ['nwe'] })
@@ -506,7 +560,10 @@ describe('a failback', () => {
     )
 
     const currentPasswords = [{ user: null, source: world.sourceOf(MANUAL_PASSWORD) }]
-    const { next } = await runFailback(world, { currentPasswords })
+    const { next, findings } = await runFailback(world, { currentPasswords })
+    expect(findings.map(({ code }) => code)).toContain('BEHIND')
+    // The repair stops the other Regions, so it has to wait until the traffic has left them.
+    expect(next?.instruction).toContain('traffic')
     expect(await readLostRegions(world)).toBeNull()
     expect(commandsIn(next)).toEqual(['lockstep repair payments'])
     await world.change('repair')
@@ -537,7 +594,8 @@ describe('a failback', () => {
   test("leaves the Regions lost that it skips, and can't skip all lost ones", async () => {
     const world = await failedOverWorld()
     expect((await errorOf(runFailback(world, { skip: skipping(US) }))).code).toBe('USAGE')
-    const { outcome, next } = await runFailback(world, { skip: skipping(AP) })
+    const { outcome, next, findings } = await runFailback(world, { skip: skipping(AP) })
+    expect(findings.map(({ code }) => code)).toContain('FAILED_OVER')
     expect(outcome).toBe('partial')
     expect(await readLostRegions(world)).toEqual([AP])
     expect(commandsIn(next)).toEqual([FAILBACK])

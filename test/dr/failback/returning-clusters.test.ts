@@ -4,10 +4,10 @@ import { failbackView } from '../../../src/cli/views/failover.js'
 import type { FailbackResult } from '../../../src/dr/failback/failback.js'
 import { commandsIn, textOf } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
-import { A, B, EU, type Layout, US, USER } from '../../world/layout.js'
-import { failBackOne } from '../../world/recovery.js'
+import { A, AP, B, EU, type Layout, US, USER } from '../../world/layout.js'
+import { failBackOne, failOverOne } from '../../world/recovery.js'
 import { rotatedWorld, type World } from '../../world/world.js'
-import { failBackToSource, failOverFromSource, TWO_BY_TWO } from '../outage-steps.js'
+import { COLD, failBackToSource, failOverFromSource, TWO_BY_TWO } from '../outage-steps.js'
 
 test.each([
   ['cmu', 'DEGRADED'],
@@ -31,6 +31,15 @@ test("a failback isn't done if a returning cluster degrades while its keys are c
     outcome: 'partial',
     findings: [{ code: 'CLUSTER_UNUSABLE', region: US }, { severity: 'note' }],
   })
+})
+
+test("a failback isn't done if a returning HSM becomes ACTIVE too late to be tried", async () => {
+  const world = await failedOverWorld({ utility: 'cmu' })
+  const added = world.hsms.add(A, 'CREATE_IN_PROGRESS')
+  world.calls.at({ name: 'login', region: US }, () => {
+    added.state = 'ACTIVE'
+  })
+  expect((await failBackToSource(world)).findings[0]?.code).toBe('CLUSTER_UNUSABLE')
 })
 
 test('a failback names a DEGRADED HSM even if that is skipped', async () => {
@@ -78,6 +87,15 @@ test.each([
   )
   expect(result).toMatchObject({ outcome: 'partial', isOver: true })
   expect(result.findings[0]).toMatchObject({ code, region: US })
+})
+
+test("a failback doesn't suggest deleting a started cluster's HSMs if no returning Region can take its traffic", async () => {
+  const world = await rotatedWorld(COLD)
+  await world.run((family) =>
+    failOverOne(family, { lost: [AP], start: [EU], confirm: world.confirm }),
+  )
+  const result = await world.run((family) => failBackOne(family, { confirm: world.confirm }))
+  expect(result).toMatchObject({ outcome: 'done', followUps: [] })
 })
 
 /** Returns a world that has failed over from its source's Region, which answers again. */

@@ -30,6 +30,17 @@ test('reading an empty state creates nothing', async () => {
   expect(await readdir(folder)).toEqual([])
 })
 
+test('a state is empty only until its first write', async () => {
+  expect(await openState().isEmpty()).toBe(true)
+  await append('text')
+  expect(await openState().isEmpty()).toBe(false)
+})
+
+test("a state whose folder can't be listed doesn't count as empty", async () => {
+  await writeFile(join(folder, REGION), 'not a folder')
+  expect((await errorOf(openState().read())).code).toBe('FILE_UNUSABLE')
+})
+
 test('a very short new passphrase is refused', async () => {
   expect((await errorOf(append('text', openState('short')))).code).toBe('PASSWORD_UNUSABLE')
   expect(existsSync(join(folder, 'key.age'))).toBe(false)
