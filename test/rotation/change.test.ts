@@ -768,6 +768,13 @@ describe('leases', () => {
     expect((await rotation.result()).outcome).toBe('done')
   })
 
+  test("an hour's renewals use up few versions of the state's secret", async () => {
+    const world = new World({ settings: { bakeTimeMs: 60 * MINUTE } })
+    world.startChange('rotate')
+    await world.time.pass(60 * MINUTE)
+    expect(world.cloud.versionsOf(AP, STATE).length).toBeLessThan(15)
+  })
+
   test('a run writes nothing more after one of its leases was taken', async () => {
     const world = new World({ settings: { bakeTimeMs: 60 * MINUTE } })
     const baking = world.startChange('rotate')

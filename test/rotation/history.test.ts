@@ -14,6 +14,12 @@ import { rotatedWorld, World } from '../world/world.js'
 const OTHER_PASSWORD = new Secret('another-password')
 const DAY = 24 * 60 * 60_000
 
+test("rotations drop old passwords, which would otherwise fill the state's secret", async () => {
+  const world = new World(TWO_REGIONS)
+  for (let count = 0; count < 5; count++) await world.change('rotate')
+  expect(world.state(US)?.generations).toHaveLength(5)
+})
+
 describe('--new-password is refused without a login', () => {
   test('if a secret has it', () => expectRefusal(new World(), FIRST_PASSWORD))
 

@@ -1,16 +1,22 @@
 import { describe, expect, test } from '@jest/globals'
 import { Secret } from '../../src/core/text/secret.js'
+import type { FamilyContext } from '../../src/family/context/family.js'
 import { PROMPT_SOURCE } from '../../src/family/settings/password-source.js'
+import { openClones } from '../../src/users/clones.js'
+import { syncUser } from '../../src/users/sync-user.js'
 import { errorOf } from '../assertions/errors.js'
 import { stepText } from '../assertions/screens.js'
 import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
+import { TWO_REGIONS } from '../world/each-call.js'
 import {
   ADMIN,
   ADMIN_PASSWORD,
   ADMIN_STATE,
+  B,
   EU,
   FIRST_PASSWORD,
   INACTIVE,
+  type Layout,
   STATE,
   US,
   USER,
@@ -20,6 +26,12 @@ import { rotatedWorld, World } from '../world/world.js'
 const TYPO = new Secret('TEST-mistyped')
 const EMPTY_ANSWER = new Secret('')
 const TYPED_ADMIN = { adminPasswords: [{ clusterId: null, source: PROMPT_SOURCE }] }
+const WITH_UNMANAGED_USER: Layout = {
+  ...TWO_REGIONS,
+  utility: 'cmu',
+  users: [USER, 'unmanaged'],
+  settings: { users: [{ type: 'CU', name: USER }] },
+}
 const AT_A_TERMINAL = { promptsForCurrentPassword: true }
 
 describe.each([false, true])("the admin's typed password, with admin-state: %s", (secondAdmin) => {
@@ -69,6 +81,26 @@ test.each([
   expect((await errorOf(world.change('repair'))).code).toBe('ADMIN_REFUSED')
   world.typed.push(ADMIN_PASSWORD)
   expect((await changeAtPrompt(world)).outcome).toBe('done')
+})
+
+test.each<[string, (family: FamilyContext) => Promise<{ outcome: string }>]>([
+  ['a repair', (family) => change(family, 'repair', { confirm: async () => true })],
+  ['users sync', syncUnmanagedUser],
+])("after a typo for a clone's admin, %s logs in anew on the source", async (_, command) => {
+  const world = await rotatedWorld(WITH_UNMANAGED_USER)
+  world.typed.push(TYPO, ADMIN_PASSWORD)
+  const adminPasswords = [{ clusterId: B, source: PROMPT_SOURCE }]
+  expect((await world.run(command, { adminPasswords })).outcome).toBe('done')
+})
+
+test('users sync keeps no session open while a person reads its plan', async () => {
+  const world = new World(WITH_UNMANAGED_USER)
+  const sync = world.start((family) =>
+    syncUnmanagedUser(family, () => world.time.wait(60_000).then(() => true)),
+  )
+  await world.time.pass(30_000)
+  expect(sync.sessions.size).toBe(0)
+  expect((await sync.result()).outcome).toBe('done')
 })
 
 test('the first rotation asks for the current password, again after a typo, and can be rolled back', async () => {
@@ -184,4 +216,12 @@ function changeAtPrompt(
     (family) => change(family, name, { ...request, confirm: world.confirm }),
     TYPED_ADMIN,
   )
+}
+
+async function syncUnmanagedUser(family: FamilyContext, confirm = async () => true) {
+  return syncUser(await openClones(family), {
+    user: { type: 'CU', name: 'unmanaged' },
+    from: US,
+    confirm,
+  })
 }

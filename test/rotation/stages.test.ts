@@ -10,7 +10,7 @@ import { errorOf } from '../assertions/errors.js'
 import { commandsIn, textOf } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
 import { isHook } from '../world/calls.js'
-import { change } from '../world/changes.js'
+import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
 import { A, AP, EU, FIRST_PASSWORD, type Layout, US, USER } from '../world/layout.js'
 import { rotatedWorld, World } from '../world/world.js'
 
@@ -27,6 +27,64 @@ function stoppedStages(world: World): string[] {
 function runningRegions(world: World): string[] {
   return ALL.filter((region) => world.applicationsWork(region))
 }
+
+test("--pause-before lets the stages before that Region's run", async () => {
+  const world = new World({ hooks: true })
+  await world.change('rotate', { pauseBefore: AP })
+  expect(stoppedStages(world)).toEqual([US, EU])
+})
+
+describe('before the first stage, AWS credentials', () => {
+  const endSoon = async () => MINUTE
+  const failToRenew = () => Promise.reject(new LockstepError('AWS_SIGN_IN_FAILED', 'expired'))
+
+  function changeWith(
+    world: World,
+    name: ChangeName,
+    renew: () => Promise<number>,
+    flags: Partial<ChangeOptions> = {},
+  ) {
+    return world.run((family) => {
+      family.aws.renewAwsCredentials = renew
+      return change(family, name, { confirm: world.confirm, ...flags })
+    })
+  }
+
+  test('that end soon keep a rotation from stopping a Region', async () => {
+    const world = new World({ hooks: true })
+    expect((await errorOf(changeWith(world, 'rotate', endSoon))).code).toBe('AWS_SIGN_IN_FAILED')
+    expect(world.hooks).toEqual([])
+  })
+
+  test.each([
+    ['end soon', 'repair', endSoon],
+    ["can't be renewed", 'failover', failToRenew],
+  ] as const)("that %s don't keep a %s from unlocking a user", async (_, name, renew) => {
+    const world = await rotatedWorld({ hooks: true })
+    world.hsms.lock(USER, US)
+    await world.run(checkFamily)
+    await changeWith(world, name, renew)
+    expect(world.applicationsWork(US)).toBe(true)
+  })
+
+  test("that end soon don't keep a resume from starting a stopped Region", async () => {
+    const world = new World({ hooks: true })
+    world.calls.failAfterChange(US)
+    await world.change('rotate')
+    await changeWith(world, 'resume', endSoon)
+    expect(world.applicationsWork(US)).toBe(true)
+  })
+
+  test("that can't be renewed let a failed rollout be finished, but its applications not be stopped", async () => {
+    const world = new World({ hooks: true, alternate: true, keys: [{ label: 'key', owner: USER }] })
+    world.calls.failAfterChange(US)
+    await world.change('rotate')
+    const rehearsal = changeWith(world, 'repair', failToRenew, { restart: true })
+    expect((await errorOf(rehearsal)).code).toBe('AWS_SIGN_IN_FAILED')
+    await changeWith(world, 'resume', failToRenew)
+    expect(world.hooks).toEqual([`after-change ${US}`])
+  })
+})
 
 describe('the AWS credentials', () => {
   function expireIn(region: string, family: FamilyContext): void {

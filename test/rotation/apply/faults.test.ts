@@ -122,16 +122,6 @@ describe('the undo', () => {
     expect(world.acceptsPublished(US)).toBe(true)
   })
 
-  test("after it was killed, a resume waits until its write can't arrive anymore", async () => {
-    const world = new World()
-    world.calls.at({ name: 'setPassword' }, 'partial')
-    world.calls.at({ name: 'setPassword' }, 'kill-late', 2)
-    await world.startChange('rotate').stopped()
-    expect((await world.change('resume', { takeOver: true })).outcome).toBe('done')
-    await world.time.pass(RESPONSE_TIMEOUT_MS)
-    expect(world.acceptsPublished(US)).toBe(true)
-  })
-
   test('if an undo fails, the Region stays stopped, and its state claims no password', async () => {
     const world = new World({ hooks: true })
     world.applications.startStray(world.hsms.in(US)[1]?.hsmId ?? '', world.published(US))

@@ -190,6 +190,12 @@ describe('with CMU, a user that a whole cluster has lost is created and reported
   })
 })
 
+test('with CMU, a user that only the first HSM has lost is copied from the second', async () => {
+  const world = await rotatedWorld(CMU)
+  world.hsms.deleteUser(USER, world.hsms.in(US)[0]?.hsmId)
+  expect(summarize(world, await world.change('rotate'))).toEqual({ ...COPIED, planned: ['copy'] })
+})
+
 test('the first creation of a user that applications have never had is no finding', async () => {
   const world = new World({ ...CMU, secrets: 'empty', hooks: false })
   world.hsms.deleteUser(USER, US)
@@ -204,6 +210,13 @@ describe('with CloudHSM CLI, a repair that creates the user', () => {
     const { outcome, working, next } = await world.change('repair')
     expect({ outcome, working }).toEqual({ outcome: 'partial', working: [US] })
     expect(commandsIn(next)).toEqual([expect.stringContaining('keys sync')])
+  })
+
+  test("pauses if it can't list that user's keys", async () => {
+    const world = await rotatedWorld({ clusters: [US_CLUSTER, EU_CLUSTER] })
+    world.hsms.deleteUser(USER, EU)
+    world.calls.at({ name: 'listKeys', region: EU }, 'drop-before')
+    expect(await world.change('repair')).toMatchObject({ outcome: 'paused', working: [US] })
   })
 
   test('is done if the user has no keys anywhere', async () => {

@@ -64,6 +64,16 @@ describe('after a failed rollout', () => {
     expect(world.hooks).toEqual([`before-change ${EU}`, `after-change ${EU}`, `after-change ${US}`])
   })
 
+  test.each([
+    ['resume', []],
+    ['rollback', [EU]],
+  ] as const)('a %s that is interrupted before it has shared the keys restarts %j', async (name, regions) => {
+    const world = await afterFailedRollout()
+    world.calls.at({ name: 'setPassword' }, 'signal')
+    expect((await world.change(name)).outcome).toBe('paused')
+    expect(world.hooks).toEqual(regions.map((region) => `after-change ${region}`))
+  })
+
   test('a rehearsal still runs before-change', async () => {
     const world = await afterFailedRollout()
     await world.change('repair', { restart: true })

@@ -4,6 +4,7 @@ import { describe, expect, test } from '@jest/globals'
 import { UTILITIES } from '../../../src/core/model/utility.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import { errorOf } from '../../assertions/errors.js'
+import { killInStage } from '../../dr/outage-steps.js'
 import { isHook } from '../../world/calls.js'
 import { atEachCall, TWO_REGIONS } from '../../world/each-call.js'
 import { EU, FIRST_PASSWORD, type Layout, US, USER } from '../../world/layout.js'
@@ -80,6 +81,23 @@ describe('a fault of AWS', () => {
     )
     expect((await world.change('rotate')).outcome).toBe('done')
     expect(world.applicationsWork(US)).toBe(true)
+  })
+
+  test.each<[string, (world: World) => unknown]>([
+    ['refuses its password', (world) => world.hsms.lock(USER, EU)],
+    ['has a password that a person has set', withEuPassword],
+    ['was stopped by a killed run', (world) => killInStage(world, EU)],
+  ])('it also waits longer in a Region that %s', async (_, prepare) => {
+    const world = await rotatedWorld(HOOKS)
+    await prepare(world)
+    world.calls.at({ name: 'before-change', region: EU }, () =>
+      world.time.after(
+        4 * MINUTE,
+        world.calls.at({ name: 'DescribeClusters' }, 'drop-before', 'always'),
+      ),
+    )
+    expect((await world.change('rotate', { takeOver: true })).outcome).toBe('done')
+    expect(world.applicationsWork(EU)).toBe(true)
   })
 
   test("a put that is repeated doesn't overwrite another run's rollback", async () => {

@@ -196,6 +196,22 @@ test("a started cluster doesn't get a password that may have leaked, and isn't r
   expect(commandsIn(next)).toEqual(['lockstep rotate start payments'])
 })
 
+test("applications don't get a user that is locked while the keys are shared with it", async () => {
+  const world = new World(ALTERNATING)
+  world.hsms.makeKey(US, 'unshared')
+  world.calls.at({ name: 'shareKey' }, () => world.hsms.lock(INACTIVE, US))
+  expect((await world.change('rotate')).error?.code).toBe('LOGIN_REFUSED')
+  expect(world.applicationsWork(US)).toBe(true)
+})
+
+test('a cluster that stops answering while its keys are shared again pauses the rotation', async () => {
+  const world = new World(ALTERNATING)
+  world.calls.at({ name: 'after-change', region: EU }, () =>
+    world.calls.at({ name: 'listKeys', region: EU }, 'drop-before'),
+  )
+  expect(await world.change('rotate')).toMatchObject({ outcome: 'paused', working: [US] })
+})
+
 /** Returns the labels of the keys that an HSM has, and that its Region's applications can't see. */
 function hiddenKeys(world: World): unknown[] {
   return world.hsms.all.flatMap((placed) => {

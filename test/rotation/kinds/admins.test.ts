@@ -494,3 +494,10 @@ test("after the outage, only --admin-login calls a started cluster's outdated ad
   expect(world.hsms.accept(ADMIN, ADMIN_PASSWORD, AP)).toBe(false)
   expect((await check(world)).state).toBe('ready')
 })
+
+test("the admins of two clusters in one Region are rotated, and neither's HSM counts as added", async () => {
+  const world = await withRotatedAdmins({
+    clusters: [US, US].map((region) => ({ region, hsms: 1 })),
+  })
+  expect(world.hsms.accept(ADMIN, ADMIN_PASSWORD, B)).toBe(false)
+})
