@@ -25,7 +25,7 @@ export function diagnoseSecrets(family: FamilyContext, region: RegionName): Prom
 
 async function checkState(family: FamilyContext, region: RegionName): Promise<string> {
   const { kind, value } = family.settings.state
-  if (STATE_KINDS[kind].needsStateKey) {
+  if (STATE_KINDS[kind].isOnHost) {
     // Only test that the folder is writable, because reading the state would ask for its
     // passphrase.
     await family.states.backendOf(region).requireWritable({ id: '', text: null })

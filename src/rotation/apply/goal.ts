@@ -1,8 +1,13 @@
 import type { Credential } from '../../core/model/password.js'
-import { isStopped, isStoppedOrOwesAfterChange } from '../../family/regions/condition.js'
+import { isStopped } from '../../family/regions/condition.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
-import type { Generation, RegionState, UnfinishedChangeKind } from '../../family/state/document.js'
-import { countsAsStopped } from '../../family/state/document.js'
+import {
+  countsAsStopped,
+  type Generation,
+  isAfterChangeOwed,
+  type RegionState,
+  type UnfinishedChangeKind,
+} from '../../family/state/document.js'
 import type { Target } from '../../hsm/api/target.js'
 import type { ConfirmedCredential, RegionWithUsers } from '../model/change-context.js'
 import type { Downtime } from '../model/downtime.js'
@@ -58,7 +63,9 @@ export interface RegionGoal extends RegionWithUsers {
  * help them. That isn't so if they may be running, and this run is about to stop them.
  */
 export function awaitsRestart(goal: RegionGoal): boolean {
-  return isStopped(goal) || (isStoppedOrOwesAfterChange(goal) && goal.downtime !== 'stop')
+  return (
+    isStopped(goal) || (isAfterChangeOwed(goal.region.state.document) && goal.downtime !== 'stop')
+  )
 }
 
 /** Tells whether an earlier run had left a Region stopped when this run began. */

@@ -4,7 +4,7 @@
 import { catchExpected, LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
-import { isStopped, isStoppedOrOwesAfterChange } from '../../family/regions/condition.js'
+import { isStopped } from '../../family/regions/condition.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import {
   credentialFor,
@@ -104,7 +104,7 @@ async function prepareUndo(
  */
 function needsUndo(goal: RegionGoal): boolean {
   const isFinishing = goal.generation.id === goal.region.state.document.lastPublished
-  return isStopped(goal) || (isStoppedOrOwesAfterChange(goal) && !isFinishing)
+  return isStopped(goal) || (isAfterChangeOwed(goal.region.state.document) && !isFinishing)
 }
 
 /** Returns the goal that restores one Region's old password, or null if that isn't allowed. */
