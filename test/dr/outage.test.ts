@@ -463,6 +463,16 @@ describe('a failback', () => {
     expect(await readLostRegions(world)).toEqual([US, AP])
   })
 
+  test("starts no returning Region while it has no password with which to list another's keys", async () => {
+    const world = await failedOverWorld({ settings: { stages: [[US, AP]] } })
+    await failOverFrom(world, [US, AP])
+    await world.change('rotate', { skip: skipping(US, AP) })
+    world.calls.at({ name: 'setPassword', region: AP }, 'drop-after', 'always')
+    expect((await runFailback(world)).outcome).toBe('paused')
+    expect(world.applications.running.has(US)).toBe(false)
+    expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
+  })
+
   test("doesn't call the outage over if the only Region that knows of it stops answering", async () => {
     const world = await failedOverWorld(TWO_REGIONS)
     world.calls.at({ name: 'replicateKey' }, () => world.setLost(EU))
@@ -563,7 +573,7 @@ describe('a failback', () => {
     const { next, findings } = await runFailback(world, { currentPasswords })
     expect(findings.map(({ code }) => code)).toContain('BEHIND')
     // The repair stops the other Regions, so it has to wait until the traffic has left them.
-    expect(next?.instruction).toContain('traffic')
+    expect(next?.instruction).toMatch(/^When the traffic is back/)
     expect(await readLostRegions(world)).toBeNull()
     expect(commandsIn(next)).toEqual(['lockstep repair payments'])
     await world.change('repair')

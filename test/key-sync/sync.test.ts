@@ -111,7 +111,7 @@ describe('keys sync', () => {
     ['declined', { confirm: async () => false }],
   ])('copies nothing if it is only %s', async (outcome, request) => {
     const world = await withNewKeys()
-    expect(await sync(world, { ...request, except: ['aes'] })).toMatchObject({
+    expect(await sync(world, request)).toMatchObject({
       outcome,
       changed: false,
     })
@@ -376,12 +376,13 @@ describe('keys sync', () => {
   })
 
   test.each([
-    'listKeys',
-    'replicateKey',
-  ])("doesn't log in as the next user if a lease appears during %s", async (slowCall) => {
+    ['before any copy', 0],
+    ['after a copy', 1],
+  ])("doesn't log in as the next user if a lease appears during a listing %s", async (_, copies) => {
     const world = await rotatedWorld({ ...TWO_REGIONS, users: [USER, 'app_batch'] })
     for (const owner of [USER, 'app_batch']) world.hsms.makeKey(US, owner, { owner })
-    world.calls.latencyMs = ({ name }) => (name === slowCall ? 60_000 : 50)
+    world.calls.latencyMs = ({ name }) =>
+      name === 'listKeys' && world.hsms.labelsIn(EU).length === copies ? 60_000 : 50
     const process = startSync(world)
     await world.time.pass(10_000)
     world.calls.at({ name: 'setPassword' }, 'suspend')
@@ -502,14 +503,13 @@ test("a sync refuses a Region of --to that the family doesn't have, even beside 
   expect((await errorOf(sync(world, { to: [EU, AP] }))).code).toBe('USAGE')
 })
 
-test('a key of --except is neither copied nor shared', async () => {
+test('a key of --except is not shared either, and counts as no change', async () => {
   const world = await rotatedWorld({ alternate: true })
   world.hsms.makeKey(US, 'retired')
-  expect(
-    (await sync(world, { except: ['retired'] })).keys.filter(({ shareWith }) => shareWith),
-  ).toEqual([])
+  const { changed, keys } = await sync(world, { except: ['retired'] })
+  expect(changed).toBe(false)
+  expect(keys.filter(({ shareWith }) => shareWith)).toEqual([])
   expect(world.hsms.hasKey(INACTIVE, US)).toBe(false)
-  expect(world.hsms.labelsIn(EU)).toEqual([])
 })
 
 test('a sync of several families copies the keys of each', async () => {

@@ -772,6 +772,7 @@ describe('leases', () => {
     const world = new World({ settings: { bakeTimeMs: 60 * MINUTE } })
     world.startChange('rotate')
     await world.time.pass(60 * MINUTE)
+    // AWS allows about 100 a day. A renewal every seven minutes makes nine, besides the first writes.
     expect(world.cloud.versionsOf(AP, STATE).length).toBeLessThan(15)
   })
 

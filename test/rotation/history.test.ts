@@ -16,8 +16,8 @@ const DAY = 24 * 60 * 60_000
 
 test("rotations drop old passwords, which would otherwise fill the state's secret", async () => {
   const world = new World(TWO_REGIONS)
-  for (let count = 0; count < 5; count++) await world.change('rotate')
-  expect(world.state(US)?.generations).toHaveLength(5)
+  for (let count = 0; count < 6; count++) await world.change('rotate')
+  expect(world.cloud.read(US, STATE)?.includes(FIRST_PASSWORD.reveal())).toBe(false)
 })
 
 describe('--new-password is refused without a login', () => {

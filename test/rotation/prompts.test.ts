@@ -26,6 +26,7 @@ import { rotatedWorld, World } from '../world/world.js'
 const TYPO = new Secret('TEST-mistyped')
 const EMPTY_ANSWER = new Secret('')
 const TYPED_ADMIN = { adminPasswords: [{ clusterId: null, source: PROMPT_SOURCE }] }
+const TYPED_FOR_CLONE = { adminPasswords: [{ clusterId: B, source: PROMPT_SOURCE }] }
 const WITH_UNMANAGED_USER: Layout = {
   ...TWO_REGIONS,
   utility: 'cmu',
@@ -89,12 +90,13 @@ test.each<[string, (family: FamilyContext) => Promise<{ outcome: string }>]>([
 ])("after a typo for a clone's admin, %s logs in anew on the source", async (_, command) => {
   const world = await rotatedWorld(WITH_UNMANAGED_USER)
   world.typed.push(TYPO, ADMIN_PASSWORD)
-  const adminPasswords = [{ clusterId: B, source: PROMPT_SOURCE }]
-  expect((await world.run(command, { adminPasswords })).outcome).toBe('done')
+  expect((await world.run(command, TYPED_FOR_CLONE)).outcome).toBe('done')
+  expect(failedAdminLogins(world)).toBe(1)
 })
 
 test('users sync keeps no session open while a person reads its plan', async () => {
   const world = new World(WITH_UNMANAGED_USER)
+  world.typed.push(ADMIN_PASSWORD)
   const sync = world.start((family) =>
     syncUnmanagedUser(family, () => world.time.wait(60_000).then(() => true)),
   )
@@ -222,6 +224,7 @@ async function syncUnmanagedUser(family: FamilyContext, confirm = async () => tr
   return syncUser(await openClones(family), {
     user: { type: 'CU', name: 'unmanaged' },
     from: US,
+    ...TYPED_FOR_CLONE,
     confirm,
   })
 }

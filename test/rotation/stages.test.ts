@@ -28,13 +28,13 @@ function runningRegions(world: World): string[] {
   return ALL.filter((region) => world.applicationsWork(region))
 }
 
-test("--pause-before lets the stages before that Region's run", async () => {
+test('--pause-before pauses only after all earlier stages', async () => {
   const world = new World({ hooks: true })
   await world.change('rotate', { pauseBefore: AP })
   expect(stoppedStages(world)).toEqual([US, EU])
 })
 
-describe('before the first stage, AWS credentials', () => {
+describe('the AWS credentials', () => {
   const endSoon = async () => MINUTE
   const failToRenew = () => Promise.reject(new LockstepError('AWS_SIGN_IN_FAILED', 'expired'))
 
@@ -50,7 +50,7 @@ describe('before the first stage, AWS credentials', () => {
     })
   }
 
-  test('that end soon keep a rotation from stopping a Region', async () => {
+  test("the first Region isn't stopped if they end soon", async () => {
     const world = new World({ hooks: true })
     expect((await errorOf(changeWith(world, 'rotate', endSoon))).code).toBe('AWS_SIGN_IN_FAILED')
     expect(world.hooks).toEqual([])
@@ -59,7 +59,7 @@ describe('before the first stage, AWS credentials', () => {
   test.each([
     ['end soon', 'repair', endSoon],
     ["can't be renewed", 'failover', failToRenew],
-  ] as const)("that %s don't keep a %s from unlocking a user", async (_, name, renew) => {
+  ] as const)('if they %s, a %s still unlocks a user', async (_, name, renew) => {
     const world = await rotatedWorld({ hooks: true })
     world.hsms.lock(USER, US)
     await world.run(checkFamily)
@@ -67,7 +67,7 @@ describe('before the first stage, AWS credentials', () => {
     expect(world.applicationsWork(US)).toBe(true)
   })
 
-  test("that end soon don't keep a resume from starting a stopped Region", async () => {
+  test('if they end soon, a resume still starts a stopped Region', async () => {
     const world = new World({ hooks: true })
     world.calls.failAfterChange(US)
     await world.change('rotate')
@@ -75,7 +75,7 @@ describe('before the first stage, AWS credentials', () => {
     expect(world.applicationsWork(US)).toBe(true)
   })
 
-  test("that can't be renewed let a failed rollout be finished, but its applications not be stopped", async () => {
+  test("if they can't be renewed, a failed rollout is finished, but not rehearsed", async () => {
     const world = new World({ hooks: true, alternate: true, keys: [{ label: 'key', owner: USER }] })
     world.calls.failAfterChange(US)
     await world.change('rotate')
@@ -84,9 +84,7 @@ describe('before the first stage, AWS credentials', () => {
     await changeWith(world, 'resume', failToRenew)
     expect(world.hooks).toEqual([`after-change ${US}`])
   })
-})
 
-describe('the AWS credentials', () => {
   function expireIn(region: string, family: FamilyContext): void {
     family.aws.renewAwsCredentials = async (scope) => {
       if (scope.region === region) throw new LockstepError('AWS_SIGN_IN_FAILED', 'expired')

@@ -75,7 +75,7 @@ export class Checker {
     this.#takeovers = new TakeoverChecker(world, (reason) => this.fail(1, reason))
     const facts = {
       writerOf: (region: string) => this.#writers.get(region)?.pid,
-      wasTakenOver: (pid: number, region: string) => this.#takeovers.wasTakenOver(pid, region),
+      hasLostLease: (pid: number, region: string) => this.#takeovers.hasLostLease(pid, region),
       isExcused: (region: string) => world.hsms.in(region).some((hsm) => this.#excusedAt.has(hsm)),
     }
     this.#stages = new StageChecker(world, facts, this.failovers, (promise, reason) =>
@@ -163,14 +163,10 @@ export class Checker {
 
   /** Checks what a run has returned or thrown. */
   onRunEnd(run: StartedCommand, result: Claims | Error): void {
-    if (run.process.sessions.size > 0) this.fail(4, `run ${run.process.pid} leaves a session open`)
     this.#refusals.onRunEnd(run)
     this.restarts.onRunEnd(run, result instanceof Error ? null : result)
-    if (result instanceof LockstepError) return
-    if (result instanceof Error) {
-      this.fail(4, `run ${run.process.pid} has crashed: ${result.stack}`)
-      return
-    }
+    this.#requireCleanEnd(run, result)
+    if (result instanceof Error) return
     if (result.summary === 'paused' && !result.next?.command)
       this.fail(10, `run ${run.process.pid} pauses, and names no command`)
     if (run.command === 'admin') {
@@ -189,6 +185,13 @@ export class Checker {
     for (const region of result.working) this.#requireWorking(region, run)
     for (const region of result.ready)
       if (this.#isUntouched(region, run)) this.#requireCurrent(region)
+  }
+
+  /** Checks that a run hasn't crashed, or left a session open, whose login could block a repair. */
+  #requireCleanEnd({ process }: StartedCommand, result: Claims | Error): void {
+    if (result instanceof Error && !(result instanceof LockstepError))
+      this.fail(4, `run ${process.pid} has crashed: ${result.stack}`)
+    if (process.sessions.size > 0) this.fail(4, `run ${process.pid} leaves a session open`)
   }
 
   /** Tells whether logins with all these credentials would succeed on an HSM. */
@@ -222,7 +225,7 @@ export class Checker {
     }
     // Exception "late-hook": a hook of a run that was taken over can still finish. It may stop the
     // applications, or start them with a password that locks their user.
-    if (this.#takeovers.wasTakenOver(pid, region)) this.excuse(region)
+    if (this.#takeovers.hasLostLease(pid, region)) this.excuse(region)
     else if (name === 'before-change') this.#stopped.add(region)
     else if (hasStarted)
       this.#requireAccepted(1, region, this.world.applications.running.get(region) ?? [])

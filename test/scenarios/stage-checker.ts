@@ -19,7 +19,7 @@ interface RegionFacts {
   /** Returns the run that has written the newest revision of its state. */
   writerOf(region: string): number | undefined
   /** Tells whether another run has taken its lease since this run had it. */
-  wasTakenOver(pid: number, region: string): boolean
+  hasLostLease(pid: number, region: string): boolean
   /** Tells whether `Checker.excuse` was called for any of its HSMs since its last repair. */
   isExcused(region: string): boolean
 }
@@ -70,13 +70,13 @@ export class StageChecker {
     const { name, region = '', pid } = call
     if (name === 'PutSecretValue' && call.secret === STATE) this.#onStateWrite(call, run)
     // Exception "late-hook": a hook of a run that was taken over can still finish.
-    if (isHook(call) && this.facts.wasTakenOver(pid, region)) return
+    if (isHook(call) && this.facts.hasLostLease(pid, region)) return
     if (name === 'before-change' && !this.#states.get(region)?.changing?.stopped)
       this.fail(8, `run ${pid} stops ${region}, whose state doesn't say so`)
     const isChange = isHook(call) || (HSM_WRITES.includes(name) && !isAdminName(call.user))
     // A write that arrives after the run has ended or lost its lease can't be judged by what the
     // Region needs now. `TakeoverChecker` looks at when it was sent.
-    const isLate = run.process.end !== null || this.facts.wasTakenOver(pid, region)
+    const isLate = run.process.end !== null || this.facts.hasLostLease(pid, region)
     if (isChange && run.command === 'failback' && !isLate && this.#needsNoFailback(region, run))
       this.fail(9, `run ${pid} is a failback, and doesn't leave ${region} alone`)
   }

@@ -42,7 +42,7 @@ export class TakeoverChecker {
   }
 
   /** Tells whether another run has taken a Region's lease since this run had it. */
-  wasTakenOver(pid: number, region: string): boolean {
+  hasLostLease(pid: number, region: string): boolean {
     return this.#lostAt.has(`${pid} ${region}`)
   }
 

@@ -53,8 +53,10 @@ export class Process<Result = unknown> implements Clock, Io {
    */
   async stopped(): Promise<this> {
     await this.time.passUntil(() => this.state !== 'running')
-    if (this.state === 'ended' && this.sessions.size > 0)
-      throw new Error(`run ${this.pid} has ended without closing its sessions with the HSMs`)
+    if (this.end !== null && this.sessions.size > 0) {
+      const cause = 'error' in this.end ? this.end.error : undefined
+      throw new Error(`run ${this.pid} has ended without closing its sessions`, { cause })
+    }
     return this
   }
 

@@ -39,7 +39,9 @@ test("a failback isn't done if a returning HSM becomes ACTIVE too late to be tri
   world.calls.at({ name: 'login', region: US }, () => {
     added.state = 'ACTIVE'
   })
-  expect((await failBackToSource(world)).findings[0]?.code).toBe('CLUSTER_UNUSABLE')
+  const { outcome, findings } = await failBackToSource(world)
+  expect(outcome).toBe('partial')
+  expect(findings[0]?.code).toBe('CLUSTER_UNUSABLE')
 })
 
 test('a failback names a DEGRADED HSM even if that is skipped', async () => {

@@ -39,13 +39,13 @@ test.each([
   const world = new World(HOOKS)
   world.calls.at({ name: 'before-change' }, fault)
   await world.change('rotate')
-  expect(world.events.filter(({ type }) => type === 'warning')).toHaveLength(count)
+  expect(lateStopWarnings(world)).toHaveLength(count)
 })
 
 test.each([
   ['before-change', 1],
   ['after-change', 0],
-] as const)("a %s that has timed out isn't repeated, and gets %d warnings", async (hook, count) => {
+] as const)("a %s that has timed out isn't repeated (warnings of a late stop: %d)", async (hook, count) => {
   const world = new World(HOOKS)
   const names: string[] = []
   await world.run((family) => {
@@ -58,13 +58,13 @@ test.each([
     return change(family, 'rotate', { confirm: world.confirm })
   })
   expect(names).toEqual(['before-change', 'after-change'])
-  expect(world.events.filter(({ type }) => type === 'warning')).toHaveLength(count)
+  expect(lateStopWarnings(world)).toHaveLength(count)
 })
 
 test.each([
   ["a person's", undefined, false],
   ["a job's", 1, true],
-])('hooks learn that a run is %s, which decides whether they may time out in a terminal', async (_, scheduledAttempt, isJob) => {
+])('hooks learn that a run is %s', async (_, scheduledAttempt, isJob) => {
   const world = new World(HOOKS)
   await world.run(async (family) => {
     const runHook = jest.spyOn(family.hooks, 'run')
@@ -101,3 +101,9 @@ describe('during the bake time', () => {
     expect(await world.change('rotate')).toMatchObject({ outcome: 'paused', working: [US] })
   })
 })
+
+function lateStopWarnings({ events }: World) {
+  return events.filter(
+    (event) => event.type === 'warning' && /stop late/.test(String(event.message)),
+  )
+}

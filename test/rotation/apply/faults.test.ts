@@ -3,6 +3,7 @@ import { describe, expect, test } from '@jest/globals'
 import type { Credential } from '../../../src/core/model/password.js'
 import { UTILITIES } from '../../../src/core/model/utility.js'
 import { Secret } from '../../../src/core/text/secret.js'
+import { RETRY_LIMIT_MS } from '../../../src/rotation/apply/retries.js'
 import type { Fault } from '../../world/calls.js'
 import { atEachCall, TWO_REGIONS } from '../../world/each-call.js'
 import {
@@ -349,8 +350,9 @@ describe('a signal', () => {
     expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
   })
 
-  test('during after-change, the hook runs once more, and the next stage never begins', async () => {
+  test('during a long after-change, the hook runs once more, and the next stage never begins', async () => {
     const world = new World({ hooks: true })
+    slowDownAfterChange(world)
     world.calls.at({ name: 'after-change' }, 'signal')
     const { error, status } = await world.change('rotate')
     expect(error?.code).toBe('INTERRUPTED')
@@ -358,12 +360,12 @@ describe('a signal', () => {
     expect(status.regions.map(({ state }) => state)).toEqual(['current', 'pending', 'pending'])
   })
 
-  test('after-change also runs once more if the signal has reached it before lockstep', async () => {
+  test('a long after-change also runs once more if the signal has reached it before lockstep', async () => {
     const world = new World({ hooks: true })
-    world.calls.latencyMs = () => 0
+    const hookMs = slowDownAfterChange(world)
     world.calls.at({ name: 'after-change' }, (call) => {
       call.fault = 'deny'
-      world.time.after(10, () => world.processes[0]?.interrupt())
+      world.time.after(hookMs + 10, () => world.processes[0]?.interrupt())
     })
     const { error } = await world.change('rotate')
     expect(error?.code).toBe('INTERRUPTED')
@@ -405,6 +407,12 @@ test("applications that have started aren't called stopped, although the state c
 
 function runningRegions(world: World): string[] {
   return ALL.filter((region) => world.applicationsWork(region))
+}
+
+/** Makes `after-change` too slow to be repeated after an ordinary failure, and returns its time. */
+function slowDownAfterChange({ calls }: World): number {
+  calls.latencyMs = ({ name }) => (name === 'after-change' ? RETRY_LIMIT_MS : 0)
+  return RETRY_LIMIT_MS
 }
 
 function cutOffSecondHsm(world: World): void {

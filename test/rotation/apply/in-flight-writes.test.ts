@@ -14,7 +14,7 @@ test('a rollback waits for a write whose repetition has succeeded', async () => 
   await expectLastingPassword(world)
 })
 
-test('a rotation waits for such a write of a repair, which publishes nothing', async () => {
+test("a rotation waits for a repair's unanswered write", async () => {
   const world = new World(TWO_REGIONS)
   world.calls.at({ name: 'setPassword' }, 'drop-late')
   expect((await world.change('repair')).outcome).toBe('done')
@@ -28,7 +28,7 @@ test('an undo waits for a write that a signal has kept from being repeated', asy
   await expectLastingPassword(world)
 })
 
-test('if no undo is possible, the next rotation waits for that write', async () => {
+test('if no undo is possible, the next rotation waits for an interrupted write', async () => {
   const world = new World({ ...TWO_REGIONS, secrets: 'empty' })
   expect((await interruptAtLateWrite(world)).undone).toEqual([])
   await world.change('rotate', { takeOver: true })

@@ -73,12 +73,7 @@ describe('a fault of AWS', () => {
 
   test('if there is no password to go back to, the run waits longer for that list', async () => {
     const world = new World({ ...HOOKS, secrets: 'empty' })
-    world.calls.at({ name: 'before-change' }, () =>
-      world.time.after(
-        4 * MINUTE,
-        world.calls.at({ name: 'DescribeClusters' }, 'drop-before', 'always'),
-      ),
-    )
+    world.calls.at({ name: 'before-change' }, () => dropListingsFor(world, 4 * MINUTE))
     expect((await world.change('rotate')).outcome).toBe('done')
     expect(world.applicationsWork(US)).toBe(true)
   })
@@ -90,12 +85,7 @@ describe('a fault of AWS', () => {
   ])('it also waits longer in a Region that %s', async (_, prepare) => {
     const world = await rotatedWorld(HOOKS)
     await prepare(world)
-    world.calls.at({ name: 'before-change', region: EU }, () =>
-      world.time.after(
-        4 * MINUTE,
-        world.calls.at({ name: 'DescribeClusters' }, 'drop-before', 'always'),
-      ),
-    )
+    world.calls.at({ name: 'before-change', region: EU }, () => dropListingsFor(world, 4 * MINUTE))
     expect((await world.change('rotate', { takeOver: true })).outcome).toBe('done')
     expect(world.applicationsWork(EU)).toBe(true)
   })
@@ -235,4 +225,9 @@ function withEuPassword(world: World): World {
 /** Returns the Region of each call of `after-change`, in order. */
 function afterChangeRegions(world: World): unknown[] {
   return world.calls.matching({ name: 'after-change' }).map(({ region }) => region)
+}
+
+function dropListingsFor(world: World, ms: number): void {
+  const removeFault = world.calls.at({ name: 'DescribeClusters' }, 'drop-before', 'always')
+  world.time.after(ms, removeFault)
 }

@@ -7,7 +7,7 @@ import { rotatedWorld, World } from '../../world/world.js'
 
 const CMU: Layout = { ...TWO_REGIONS, utility: 'cmu', hooks: true }
 
-test('an HSM that joins with the previous password gets the new one before applications start', async () => {
+test('an HSM that joins with the previous password gets the new one too', async () => {
   const world = new World(CMU)
   world.calls.at({ name: 'replicate' }, () =>
     world.hsms.setPassword(USER, FIRST_PASSWORD, world.hsms.add(A).hsmId),
@@ -58,7 +58,7 @@ test("a write waits for lockstep's own logout, which would otherwise block it", 
 test.each([
   'drop-before',
   'unsure-late',
-] as const)("a repair of one HSM doesn't stop applications for the fault %s, which that can't cure", async (fault) => {
+] as const)("a repair of one HSM doesn't stop applications just because its write gets no answer (%s)", async (fault) => {
   const world = await rotatedWorld(CMU)
   world.hsms.setPassword(USER, new Secret('chosen-by-hand'), world.hsms.in(US)[1]?.hsmId)
   world.calls.at({ name: 'setPassword' }, fault, 'always')

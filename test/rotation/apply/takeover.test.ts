@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals'
+import { LockstepError } from '../../../src/core/errors/errors.js'
 import { Skip } from '../../../src/core/model/skip.js'
 import { UTILITIES } from '../../../src/core/model/utility.js'
 import { sha256Hex } from '../../../src/core/sha256.js'
@@ -9,6 +10,7 @@ import { Retries } from '../../../src/rotation/apply/retries.js'
 import { errorOf } from '../../assertions/errors.js'
 import { skipping } from '../../harness/skip.js'
 import { HSM_WRITES, isHook } from '../../world/calls.js'
+import { change } from '../../world/changes.js'
 import { atEachCall, TWO_REGIONS } from '../../world/each-call.js'
 import { EU, STATE, US } from '../../world/layout.js'
 import type { Process } from '../../world/process.js'
@@ -59,6 +61,23 @@ test('a run that is taken over late in its bake time logs in no more', async () 
   await world.change('rollback', { takeOver: true })
   expect((await errorOf(rotation.result())).code).toBe('IN_USE')
   expect(world.calls.matching({ pid: rotation.pid, name: 'login' })).toEqual([])
+})
+
+test("a run that is taken over while it waits to sign in for before-change doesn't run that hook", async () => {
+  const world = await rotatedWorld({ ...TWO_REGIONS, hooks: true })
+  let canSignIn = false
+  const rotation = world.start((family) => {
+    family.aws.variablesForHook = async () => {
+      if (canSignIn) return {}
+      throw new LockstepError('AWS_UNREACHABLE', "STS doesn't answer")
+    }
+    return change(family, 'rotate', { confirm: world.confirm })
+  })
+  await world.time.pass(10_000)
+  await world.change('resume', { takeOver: true })
+  canSignIn = true
+  expect((await errorOf(rotation.result())).code).toBe('IN_USE')
+  expect(world.applicationsWork(US)).toBe(true)
 })
 
 test("a lease isn't trusted if its confirmation has grown old while another Region's was awaited", async () => {

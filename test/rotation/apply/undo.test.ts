@@ -37,7 +37,7 @@ describe('in a Region that a killed run has stopped, an undo', () => {
     expect(world.applicationsWork(US)).toBe(true)
   })
 
-  test('that fails just as its stage did pauses even a failover', async () => {
+  test('pauses a failover if it fails with the same error as the stage', async () => {
     const world = await killedAfterWriteIn(US)
     world.hsms.lock(USER, US)
     world.calls.at({ name: 'setPassword' }, 'deny', 'always')

@@ -495,9 +495,10 @@ test("after the outage, only --admin-login calls a started cluster's outdated ad
   expect((await check(world)).state).toBe('ready')
 })
 
-test("the admins of two clusters in one Region are rotated, and neither's HSM counts as added", async () => {
+test("a second cluster in the same Region gets the admin's new password too", async () => {
   const world = await withRotatedAdmins({
     clusters: [US, US].map((region) => ({ region, hsms: 1 })),
   })
   expect(world.hsms.accept(ADMIN, ADMIN_PASSWORD, B)).toBe(false)
+  expect((await world.change('repair')).outcome).toBe('done')
 })
