@@ -463,7 +463,7 @@ describe('a failback', () => {
     expect(await readLostRegions(world)).toEqual([US, AP])
   })
 
-  test("starts no returning Region while it has no password with which to list another's keys", async () => {
+  test("starts no returning Region while another's keys can't be listed for lack of a password", async () => {
     const world = await failedOverWorld({ settings: { stages: [[US, AP]] } })
     await failOverFrom(world, [US, AP])
     await world.change('rotate', { skip: skipping(US, AP) })

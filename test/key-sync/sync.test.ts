@@ -503,7 +503,7 @@ test("a sync refuses a Region of --to that the family doesn't have, even beside 
   expect((await errorOf(sync(world, { to: [EU, AP] }))).code).toBe('USAGE')
 })
 
-test('a key of --except is not shared either, and counts as no change', async () => {
+test('a key of --except is not shared, and counts as no change', async () => {
   const world = await rotatedWorld({ alternate: true })
   world.hsms.makeKey(US, 'retired')
   const { changed, keys } = await sync(world, { except: ['retired'] })

@@ -772,7 +772,7 @@ describe('leases', () => {
     const world = new World({ settings: { bakeTimeMs: 60 * MINUTE } })
     world.startChange('rotate')
     await world.time.pass(60 * MINUTE)
-    // AWS allows about 100 a day. A renewal every seven minutes makes nine, besides the first writes.
+    // AWS allows about 100 versions a day. Renewing every seven minutes adds nine at most.
     expect(world.cloud.versionsOf(AP, STATE).length).toBeLessThan(15)
   })
 

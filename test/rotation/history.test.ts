@@ -18,6 +18,7 @@ test("rotations drop old passwords, which would otherwise fill the state's secre
   const world = new World(TWO_REGIONS)
   for (let count = 0; count < 6; count++) await world.change('rotate')
   expect(world.cloud.read(US, STATE)?.includes(FIRST_PASSWORD.reveal())).toBe(false)
+  expect(world.state(US)?.generations.length).toBe(5)
 })
 
 describe('--new-password is refused without a login', () => {

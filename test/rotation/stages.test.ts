@@ -75,7 +75,7 @@ describe('the AWS credentials', () => {
     expect(world.applicationsWork(US)).toBe(true)
   })
 
-  test("if they can't be renewed, a failed rollout is finished, but not rehearsed", async () => {
+  test("if they can't be renewed, a resume finishes a failed rollout, but repair --restart is refused", async () => {
     const world = new World({ hooks: true, alternate: true, keys: [{ label: 'key', owner: USER }] })
     world.calls.failAfterChange(US)
     await world.change('rotate')

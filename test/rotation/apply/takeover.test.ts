@@ -77,7 +77,7 @@ test("a run that is taken over while it waits to sign in for before-change doesn
   await world.change('resume', { takeOver: true })
   canSignIn = true
   expect((await errorOf(rotation.result())).code).toBe('IN_USE')
-  expect(world.applicationsWork(US)).toBe(true)
+  expect(world.calls.matching({ pid: rotation.pid, name: 'before-change' })).toEqual([])
 })
 
 test("a lease isn't trusted if its confirmation has grown old while another Region's was awaited", async () => {
