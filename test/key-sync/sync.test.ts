@@ -520,3 +520,18 @@ test('a sync of several families copies the keys of each', async () => {
   await world.run(async (family) => syncKeys(await open(family, ['a', 'b', 'c']), request))
   expect(world.hsms.labelsIn(EU)).toEqual(['of a', 'of c'])
 })
+
+test("a sync doesn't look for the keys of an admin among the family's users, who can't own any", async () => {
+  const users = [
+    { type: 'CU', name: USER },
+    { type: 'CO', name: 'auditor' },
+  ] as const
+  const clusters = [US, EU].map((region) => ({
+    region,
+    hsms: 1,
+    users: [{ ...users[1], password: 'password-of-auditor' }],
+  }))
+  const world = await withNewKeys(US, { clusters, secrets: 'none', settings: { users } })
+  expect((await sync(world)).outcome).toBe('done')
+  expect(world.calls.matching({ user: 'auditor' })).toEqual([])
+})
