@@ -6,19 +6,14 @@ import { TWO_REGIONS } from '../../world/each-call.js'
 import { US } from '../../world/layout.js'
 import { RESPONSE_TIMEOUT_MS, World } from '../../world/world.js'
 
-test('a rollback waits for a write whose repetition has succeeded', async () => {
+test.each([
+  ['rotate', 'rollback'],
+  ['repair', 'rotate'],
+] as const)('after %s has repeated a write with success, %s still waits for the first one', async (first, second) => {
   const world = new World(TWO_REGIONS)
   world.calls.at({ name: 'setPassword' }, 'drop-late')
-  expect((await world.change('rotate')).outcome).toBe('done')
-  await world.change('rollback')
-  await expectLastingPassword(world)
-})
-
-test("a rotation waits for a repair's unanswered write", async () => {
-  const world = new World(TWO_REGIONS)
-  world.calls.at({ name: 'setPassword' }, 'drop-late')
-  expect((await world.change('repair')).outcome).toBe('done')
-  await world.change('rotate')
+  expect((await world.change(first)).outcome).toBe('done')
+  await world.change(second)
   await expectLastingPassword(world)
 })
 
