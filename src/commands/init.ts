@@ -9,11 +9,10 @@ import {
   renderMissingSecrets,
   renderPreparedSecrets,
 } from '../cli/views/init.js'
-import { renderSteps } from '../cli/views/step.js'
 import { EXIT } from '../core/errors/errors.js'
 import { formatCluster } from '../core/model/cluster.js'
 import { openFamily } from '../family/context/family.js'
-import { addFamily, fillInUsersStep } from '../init/add-family.js'
+import { addFamily } from '../init/add-family.js'
 import { requireKnownUsers, requireOwnStates } from '../init/check-new-family.js'
 import { prepareSecrets } from '../init/prepare-secrets.js'
 
@@ -34,7 +33,7 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
   }
   static override flags = {
     user: Flags.string({
-      summary: 'Rotate the password of this HSM user, e.g. app_crypto',
+      summary: 'Rotate the password of this HSM user; required for a new family',
       helpValue: 'USER',
       multiple: true,
       multipleNonGreedy: true,
@@ -86,16 +85,11 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
       },
     )
     const addedJson = added && { ...added, clusters: added.clusters.map(formatCluster) }
-    if (added) this.print(...renderAddedFamily(added), '')
-    if (added && users.length === 0) {
-      const next = fillInUsersStep(added)
-      this.print(...renderSteps(next))
-      return { added: addedJson, next }
-    }
 
     // A new family has the profiles of the flags in its settings now.
     const family = await this.openFamily(name, added ? { profile: undefined } : {})
-    if (!added) await requireOwnStates(family)
+    if (added) this.print(...renderAddedFamily(added, family.settings), '')
+    else await requireOwnStates(family)
     const prepared = await prepareSecrets(family, {
       confirm: async (missing) => {
         io.note(...renderMissingSecrets(name, missing), '')

@@ -8,7 +8,6 @@ import { type Cluster, flagsForClones, formatCluster } from '../core/model/clust
 import { formatUser, isReservedUser, parseUserRef } from '../core/model/hsm-user.js'
 import { readText, writeFileAtomically } from '../core/os/files.js'
 import { LockstepCommand } from '../core/steps/command.js'
-import type { Step } from '../core/steps/step.js'
 import { formatList } from '../core/text/format.js'
 import { tryOrNull } from '../core/try-or-null.js'
 import {
@@ -39,7 +38,7 @@ export interface AddedFamily {
 /** The family that the flags of `init` describe. */
 interface NewFamily {
   readonly name: string
-  /** The values of `--user`. If there are none, a person must fill in `users` afterward. */
+  /** The values of `--user`. Only a family that the file has already can do without them. */
   readonly users: readonly string[]
   readonly state?: string | undefined
   readonly secret?: string | undefined
@@ -92,23 +91,25 @@ export async function addFamily(
   )
   const chosen = await chooseClusters({ ...search, known })
   throwIfInterrupted(search.io.signal)
+  if (family.users.length === 0) throw missingUserError(name, chosen)
   requireCompleteSearch(chosen, search, path)
   const oldText = isNewFile ? HEADER : await readText(path)
   const keys = [...formatClusters(chosen), ...formatSettings(family, oldText)]
   const text = appendFamily(oldText, [`${toYaml(name)}:`, ...keys.map((line) => `  ${line}`)])
-  const settings = requireValidFamily(text, path, family)
-  if (settings) await check?.(settings)
+  const settings = requireValidFamily(text, path, name)
+  await check?.(settings)
   throwIfInterrupted(search.io.signal)
   await writeFileAtomically(path, text, isNewFile ? { mode: 0o644, exclusive: true } : {})
   return { path, isNewFile, name, clusters: [...chosen.clusters, ...chosen.cold] }
 }
 
-/** Returns the next step for a family that was written without users. */
-export function fillInUsersStep({ path, clusters }: AddedFamily): Step {
-  return {
-    instruction: `Fill in "users" in ${path}, with names from this list:`,
-    command: new LockstepCommand('users list', flagsForClones(clusters)),
-  }
+/** Returns the error for a new family without `--user`, which would make the file invalid. */
+function missingUserError(name: string, { clusters }: ChosenClusters): LockstepError {
+  return new LockstepError('USAGE', `the new family ${name} needs --user, so nothing was written`, {
+    instruction: 'Find the HSM user that your applications log in as:',
+    // The file that --file names may not exist yet.
+    command: new LockstepCommand('users list', { ...flagsForClones(clusters), file: false }),
+  })
 }
 
 function requireWellFormed(family: NewFamily): void {
@@ -273,16 +274,11 @@ function appendFamily(text: string, family: readonly string[]): string {
 /**
  * Checks that the new family is valid in the resulting file, before that file is written. For
  * example, sharing a user with an existing family would make both families unusable.
- * @returns its settings, or null if it has no users yet
+ * @returns its settings
  */
-function requireValidFamily(
-  text: string,
-  path: string,
-  { name, users }: NewFamily,
-): FamilySettings | null {
+function requireValidFamily(text: string, path: string, name: string): FamilySettings {
   try {
-    const file = parseSettings(text, path)
-    return users.length > 0 ? file.family(name) : null
+    return parseSettings(text, path).family(name)
   } catch (error) {
     if (!(error instanceof LockstepError)) throw error
     const mistake = error instanceof SettingsError ? error.mistake : error.text

@@ -31,6 +31,37 @@ afterEach(async () => {
   await fleet.stop()
 })
 
+test('without --user, init writes no new family, and its step lists the users', async () => {
+  const { exitCode, stdout } = await run('init payments --yes --json --file new.yaml')
+  expect(exitCode).toBe(2)
+  expect(existsSync('new.yaml')).toBe(false)
+  const step = JSON.parse(stdout).error.remedy.command.replace('lockstep users ', 'users:')
+  expect((await run(step)).stdout).toContain('app_crypto')
+})
+
+test("a mistyped family's name leaves the file as it was", async () => {
+  await run(`${INIT} --yes`)
+  const before = await readFile('lockstep.yaml', 'utf8')
+  expect((await run('init paymnets --yes')).exitCode).toBe(2)
+  expect(await readFile('lockstep.yaml', 'utf8')).toBe(before)
+})
+
+test.each([
+  ['no secret', true, '', ''],
+  ['a secret', false, '--secret hsm/payments', ''],
+  ['alternating users', false, '--user app_b --alternate', ''],
+  ['one Region', false, `--region ${US}`, ''],
+  ['a secret in the defaults', false, '', 'secret: hsm/payments'],
+  ['stages in the defaults', false, '', `stages: [[${EU}]]`],
+])('with %s, init warns that all Regions stop together: %s', async (_, warns, flags, defaults) => {
+  const other = `  other: {source: ${US}/cluster-zzzzzzzzzzz, users: [a], state: "file:a", secret: a, stages: [[${US}]]}`
+  await writeFile('lockstep.yaml', `defaults: {${defaults}}\nfamilies:\n${other}\n`, {
+    mode: 0o600,
+  })
+  const { exitCode, stdout } = await run(`init payments --user app_crypto ${flags} --yes`)
+  expect({ exitCode, warns: stdout.includes('together') }).toEqual({ exitCode: 0, warns })
+})
+
 describe('missing secrets', () => {
   test('init creates them empty after one question, and asks nothing the next time', async () => {
     const question = onQuestion(async () => true)

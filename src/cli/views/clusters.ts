@@ -71,7 +71,8 @@ function stepAfterSearch({ groups }: Discovery, knownIds: readonly string[]): St
   if (largest === undefined) return null
   const name = largest.clusters[0]?.nameTag ?? 'main'
   return {
-    instruction: "To set up rotations, run this with an HSM user's name in place of USER:",
+    instruction:
+      "To set up rotations, run this with an HSM user's name in place of USER. If your applications read its password from Secrets Manager, add --secret with that secret's name:",
     command: new LockstepCommand('init', { ...flagsForClones(largest.clusters), user: 'USER' }, [
       name,
     ]),

@@ -2,12 +2,14 @@
 
 import { groupBy } from '../../core/collections.js'
 import type { LockstepError } from '../../core/errors/errors.js'
+import { isCold } from '../../core/model/cluster.js'
 import { formatList, pluralize, shortenList } from '../../core/text/format.js'
+import type { FamilySettings } from '../../family/settings/settings.js'
 import type { AddedFamily } from '../../init/add-family.js'
 import type { ListedSecret, PreparedSecrets } from '../../init/prepare-secrets.js'
 import type { AdminPasswordOffer } from '../../init/store-admin-password.js'
-import type { Block } from '../render/blocks.js'
-import { Headline, paragraphs, problem, Table } from '../render/blocks.js'
+import { hasStages } from '../../rotation/plan/stages.js'
+import { type Block, Headline, paragraphs, problem, Table, warnings } from '../render/blocks.js'
 import { clusterTable } from './clusters.js'
 import { renderSteps } from './step.js'
 
@@ -19,10 +21,21 @@ const PURPOSES: Record<ListedSecret['key'], string> = {
 }
 
 /** Renders the file that was written, and the new family's clusters. */
-export function renderAddedFamily({ path, isNewFile, name, clusters }: AddedFamily): Block[] {
+export function renderAddedFamily(
+  { path, isNewFile, name, clusters }: AddedFamily,
+  settings: FamilySettings,
+): Block[] {
+  const running = new Set(
+    clusters.filter((cluster) => !isCold(cluster)).map(({ region }) => region),
+  )
+  const stopTogether = running.size > 1 && !hasStages(settings) && !settings.alternate
   return paragraphs(
     new Headline('ok', `${isNewFile ? 'Wrote' : 'Added'} the family ${name} to ${path}`),
     clusterTable(clusters),
+    warnings(
+      stopTogether &&
+        `A rotation would stop all Regions together. To change one at a time, set "secret" in ${path} to the secret that your applications read, or set "stages".`,
+    ),
   )
 }
 
@@ -31,17 +44,15 @@ export function renderMissingSecrets(family: string, missing: readonly ListedSec
   const rows = missing.map(({ region, account, name, key }) => {
     return [region, account ?? 'not known', name, PURPOSES[key]]
   })
-  const appSecretNames = new Set(
-    missing.filter(({ key }) => key === 'secret').map(({ name }) => name),
-  )
-  const warning = `No application reads the new secret ${shortenList([...appSecretNames])} yet. Applications that get their password elsewhere can't log in after a rotation.`
+  const appSecrets = missing.filter(({ key }) => key === 'secret')
+  const warning = `No application reads the new secret ${shortenList(describeLocations(appSecrets))} yet. Applications that get their password elsewhere can't log in after a rotation.`
   return paragraphs(
     new Headline(
       null,
       `Create ${pluralize(missing.length, 'secret')} of ${family} in Secrets Manager`,
     ),
     new Table(['Region', 'Account', 'Secret', 'For'], rows),
-    appSecretNames.size > 0 && problem('warning', warning),
+    appSecrets.length > 0 && problem('warning', warning),
   )
 }
 

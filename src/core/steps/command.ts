@@ -18,7 +18,7 @@ export const COMMANDS_WITHOUT_PLAN = {
   init: ['cluster', 'profile', 'user'],
   'password get': ['admin', 'user', 'region', 'generation', 'to'],
   status: ['skip'],
-  'users list': ['cluster', 'profile', 'skip'],
+  'users list': ['cluster', 'profile', 'file', 'skip'],
   'users verify': ['cluster', 'profile', 'skip', 'user'],
 } as const
 
