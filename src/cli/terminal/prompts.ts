@@ -1,6 +1,7 @@
 // Questions go to stderr, so that stdout stays free for the command's result.
 
 import { createInterface } from 'node:readline/promises'
+import { setImmediate } from 'node:timers/promises'
 import { catchExpected, LockstepError } from '../../core/errors/errors.js'
 import type { AskSecretOptions } from '../../core/io/io.js'
 import { NO_GLOBAL_FLAGS } from '../../core/steps/global-flags.js'
@@ -109,6 +110,7 @@ async function runPrompt<T>(
   }
   process.stdin.on('keypress', onKey).on('end', interrupt).on('error', interrupt)
   try {
+    await discardTypeahead()
     signal.throwIfAborted()
     return await prompt({ output: process.stderr, signal })
   } catch (cause) {
@@ -116,6 +118,19 @@ async function runPrompt<T>(
   } finally {
     process.stdin.off('keypress', onKey).off('end', interrupt).off('error', interrupt)
   }
+}
+
+/**
+ * Throws away what was typed before the question, such as a second command that was pasted along
+ * with this one. It would otherwise confirm a plan, or be tried as a password.
+ */
+async function discardTypeahead(): Promise<void> {
+  // Node has no tcflush, so we read the input. Only raw mode hands over a line that isn't finished.
+  process.stdin.setRawMode(true).resume()
+  // The event loop is certain to poll for input only between the first of these and the second.
+  await setImmediate()
+  await setImmediate()
+  process.stdin.pause().setRawMode(false)
 }
 
 /** Asks on a terminal that inquirer can't draw on. */
