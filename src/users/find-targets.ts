@@ -4,6 +4,7 @@ import { LockstepError, Message } from '../core/errors/errors.js'
 import { looksLikeLocation } from '../core/ids.js'
 import { formatCluster, hasAddress, parseClusterRef } from '../core/model/cluster.js'
 import { findUser, formatUser, type HsmUser, type HsmUserRef } from '../core/model/hsm-user.js'
+import { ExternalCommand } from '../core/steps/command.js'
 import { formatList, shortenList } from '../core/text/format.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import type { UserListing } from '../hsm/api/hsm-client.js'
@@ -55,8 +56,12 @@ function findServer({ utility, host, targets, command }: ClonesContext, serverId
     'USAGE',
     new Message(`can't tell which HSM is server ${serverId}`, reason),
     {
-      instruction: `If you start ${capabilitiesOf(utility).title} with another file, put its path into ${UTILITY_LOCATIONS[utility].configVariable}. If you have no merged file yet, write one:`,
-      command: command('config generate', { out: 'merged.cfg' }),
+      instruction: `If you start ${capabilitiesOf(utility).title} with another file, run this with its path in place of FILE:`,
+      command: ExternalCommand.of(`export ${UTILITY_LOCATIONS[utility].configVariable}=FILE`),
+      alternative: {
+        instruction: 'If you have no merged file yet, write one:',
+        command: command('config generate', { out: 'merged.cfg' }),
+      },
     },
   )
 }

@@ -50,6 +50,29 @@ test('unlocking a user takes two commands and four answers, and leaves no file',
   expect(await readdir('.')).toEqual(files)
 })
 
+test("a family's step for unknown server IDs writes the config that has them", async () => {
+  await start(CMU, {})
+  await lockstep(`init main --user app ${CLUSTERS}`)
+  const sync = 'users:sync --user app --from 0 --to 2 --dry-run'
+  const { remedy } = JSON.parse((await run(`${sync} --json`)).stdout).error
+  await lockstep(remedy.alternative.command.replace('lockstep config ', 'config:'))
+  // lockstep never guesses that the file is meant.
+  expect((await run(sync)).exitCode).toBe(2)
+  process.env['LOCKSTEP_CMU_CONFIG'] = 'merged.cfg'
+  expect(await run(sync)).toMatchObject({ exitCode: 0 })
+})
+
+test.each([
+  'UNINITIALIZED',
+  'INITIALIZED',
+])('nobody is told to wait for a cluster that is %s', async (state) => {
+  await start(CLI, {})
+  await fleet.fault('cluster-state', '--cluster', A, '--state', state)
+  const { stderr } = await run(`config:generate ${CLUSTERS}`)
+  expect(stderr).toMatch(/activate the cluster/i)
+  expect(stderr).not.toMatch(/wait/i)
+})
+
 test("with --cluster, a family's user still gets the family's step", async () => {
   await start(CMU, {})
   await lockstep(`init main --user app ${CLUSTERS}`)

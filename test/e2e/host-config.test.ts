@@ -1,6 +1,7 @@
 // A host whose CloudHSM CLI has no --config. Each printed command is pasted into a real shell.
 
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import type { ClusterId } from '../../src/core/ids.js'
@@ -126,7 +127,11 @@ test('if the file needs root, only its installation runs under sudo, and no unna
   await mkdir(join(path, '..'))
   await rename(host.configPath, path)
   const globalFlags = { ...NO_GLOBAL_FLAGS, file: 'lockstep.yaml' }
-  await host.paste(formatCommand(command as AnyCommand, globalFlags))
+  const line = formatCommand(command as AnyCommand, globalFlags)
+  // Others may be able to write the current folder, and so swap a draft there.
+  const draft = join(homedir(), 'cloudhsm-cli.cfg.new')
+  expect(line).toContain(draft)
+  await host.paste(line.replaceAll(draft, 'draft.cfg'))
   const { entries } = parseHostConfig(path, await readFile(path, 'utf8'))
   expect(entries.map(({ clusterId }) => clusterId)).toEqual([A])
 })

@@ -2,6 +2,12 @@ import { LockstepError, Message, Quotation } from '../errors/errors.js'
 import { activeHsms, type Cluster, formatCluster, type Hsm } from './cluster.js'
 import type { Skip } from './skip.js'
 
+/** The remedies for the states that a new cluster doesn't leave by itself. */
+const SETUP_REMEDIES: Partial<Record<string, string>> = {
+  UNINITIALIZED: 'Initialize and activate the cluster, as the AWS CloudHSM User Guide describes.',
+  INITIALIZED: 'Activate the cluster, as the AWS CloudHSM User Guide describes.',
+}
+
 /**
  * Checks that a change to users would reach all HSMs of a cluster, except the skipped ones. An HSM
  * that is still joining the cluster would miss the change, and never catch up.
@@ -24,7 +30,7 @@ export function requireActive(cluster: Cluster, skip: Skip, remedy?: string): vo
   throw new LockstepError(
     'CLUSTER_UNUSABLE',
     describeState(formatCluster(cluster), cluster),
-    remedy ?? "Wait until it's ACTIVE.",
+    SETUP_REMEDIES[state] ?? remedy ?? "Wait until it's ACTIVE.",
   )
 }
 

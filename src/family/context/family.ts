@@ -266,7 +266,12 @@ export class FamilyContext {
     flags?: FlagsOf<Name>,
   ): LockstepCommand<Name> {
     const { reason, out } = (RECORDING_COMMANDS.includes(name) && this.options.incidentFlags) || {}
-    const allFlags = { all: this.suggestsAll(name), ...flags, reason, out }
+    const allFlags = {
+      all: this.suggestsAll(name),
+      ...flags,
+      ...(reason && { reason }),
+      ...(out && { out }),
+    }
     return new LockstepCommand(
       name,
       allFlags as FlagsOf<Name>,

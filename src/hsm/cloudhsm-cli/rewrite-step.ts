@@ -17,7 +17,10 @@ import type { ClientOptions } from '../api/hsm-client.js'
 import type { Target } from '../api/target.js'
 import type { HostConfig } from '../client-config/host-config.js'
 
-/** Where the new config waits for root to install it: in the current folder, or else at home. */
+/**
+ * The file in the home folder where the new config waits for root to install it. In a shared
+ * folder, another account could swap it while sudo asks for its password.
+ */
 const DRAFT = 'cloudhsm-cli.cfg.new'
 
 type GenerateFlags = FlagsOf<'config generate'>
@@ -57,7 +60,7 @@ export function rewriteStep(
   }
 
   // lockstep itself doesn't run under sudo, which would drop this account's PATH and AWS credentials.
-  const draft = shellQuote(mayReplace(DRAFT) ? DRAFT : join(homedir(), DRAFT))
+  const draft = shellQuote(join(homedir(), DRAFT))
   const install = `> ${draft} && sudo install --backup=numbered ${permissionFlags(path)} ${draft} ${shellQuote(path)}`
   const flags = { ...selection, utility, base: content !== null && path }
   return {
