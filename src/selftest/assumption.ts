@@ -74,6 +74,8 @@ export interface Assumption<T = never> {
 export interface Testbed {
   /** The steps with which a person has yet to undo what they set up for the test. */
   readonly chores?: readonly Step[]
+  /** The users of other selftests that the test has seen, such as `CO:selftest_0a1b2c3d_2_1`. */
+  readonly leftoverUsers?: ReadonlySet<string>
   /** How long a session that the test has killed has held up a change of its password. */
   readonly killedSessionMs?: number | null
   /**

@@ -5,7 +5,7 @@ import type { HsmId } from '../core/ids.js'
 import { systemClock } from '../core/io/clock.js'
 import { waitFor } from '../core/io/wait.js'
 import { type HsmEndpoint, hsmIdsOf } from '../core/model/cluster.js'
-import { findUser } from '../core/model/hsm-user.js'
+import { findUser, formatUser } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
 import { Skip } from '../core/model/skip.js'
 import type { UtilityName } from '../core/model/utility.js'
@@ -36,6 +36,8 @@ const NEW_HSM_WAIT = { limitMs: 20 * 60_000, pollMs: 15_000 }
 const SPLIT_USERS = 5
 /** The reason for skipping a test whose manual step a person has declined. */
 const STEP_DECLINED = 'you left out a step'
+/** Matches the name of a user that any selftest has created. See `SelftestPlan.prefix`. */
+const TEST_USER = /^selftest_[0-9a-f]{8}_/
 
 const COMMON_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
   {
@@ -50,7 +52,11 @@ const COMMON_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
     async test(testbed) {
       for (const target of testbed.targets) {
         const session = await testbed.open([target])
-        assert.ok((await session.listUsers(target)).some(({ type }) => type === 'AU'))
+        const users = await session.listUsers(target)
+        assert.ok(users.some(({ type }) => type === 'AU'))
+        // This run hasn't created any user yet.
+        for (const user of users.filter(({ name }) => TEST_USER.test(name)))
+          testbed.leftoverUsers.add(formatUser(user))
         await session.readQuorum(target)
       }
     },

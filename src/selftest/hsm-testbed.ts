@@ -66,6 +66,7 @@ export class HsmTestbed implements Testbed {
   /** The client for every session of this test, including those of a rehearsed command. */
   readonly client: CreationWatcher
   readonly chores: Step[] = []
+  readonly leftoverUsers = new Set<string>()
   /** Whether the test has asked a person to add an HSM. */
   expectsNewHsm = false
   /** When a utility of this test was killed, in milliseconds since 1970. */

@@ -89,7 +89,7 @@ export function assumptionsOf(utility: UtilityName): Assumption[] {
   return [...HSM_ASSUMPTIONS[utility], ...SECRET_ASSUMPTIONS, ...REHEARSALS[utility]]
 }
 
-/** Returns the tests of a plan, in the order in which they run. */
+/** Returns the tests of a plan. */
 export function plannedTests({ hsmTests, secretTests, rehearsals }: SelftestPlan): Assumption[] {
   return [...hsmTests, ...secretTests, ...rehearsals]
 }

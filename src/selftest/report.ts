@@ -47,7 +47,7 @@ interface ReportSummary {
   readonly versions: Readonly<Record<'lockstep' | 'node' | 'utility' | 'hsm', string | null>>
   /** The verdicts, under the names of their commands. */
   readonly verdicts: Readonly<Record<string, string>>
-  /** What has gone wrong and what was measured, in sentences. */
+  /** What has gone wrong, what was measured, and what a person has yet to undo, in sentences. */
   readonly findings: readonly string[]
   /** The IDs of the tests, by outcome, with spaces between them. */
   readonly tests: Readonly<Record<string, string>>
@@ -177,6 +177,7 @@ function findingsOf({
   killedSession,
   requiredHostConfig,
   cleanUpErrors,
+  chores,
 }: SelftestResult): string[] {
   const findings = tests
     .filter(({ outcome }) => outcome === 'failed')
@@ -184,7 +185,8 @@ function findingsOf({
   if (killedSession) findings.push(describeKilledSession(killedSession))
   if (requiredHostConfig) findings.push(describeRequiredHostConfig(requiredHostConfig).headline)
   if (cleanUpErrors.length > 0) findings.push('Test users, keys or secrets may be left.')
-  return findings
+  // If the terminal has closed, only the report has these. Their commands would name the account.
+  return [...findings, ...chores.map(({ instruction }) => instruction.replace(/:$/, '.'))]
 }
 
 function toRecordedCluster({

@@ -1,5 +1,5 @@
-// Runs the tests of a confirmed plan: first those of the HSMs, then those of Secrets Manager, and
-// last the rehearsals, which need both.
+// Runs the tests of a confirmed plan: one that tries the access to Secrets Manager, then those of
+// the HSMs, the others of Secrets Manager, and last the rehearsals, which need both.
 
 import type { Aws } from '../aws/aws.js'
 import { hasCode, type LockstepError } from '../core/errors/errors.js'
@@ -43,9 +43,12 @@ export class SelftestRun {
   readonly #io: GuardedIo
   readonly #tests: TestResult[] = []
   readonly #chores: Step[] = []
+  readonly #leftoverUsers: string[] = []
   readonly #cleanUpErrors: LockstepError[] = []
   readonly #waiter: SecretsWaiter
   #clusters: TestClusters
+  /** The ID of the first test of Secrets Manager, if it had an error such as a missing permission. */
+  #accessBlocker: string | null = null
   #killedSession: KilledSession | null = null
 
   constructor(
@@ -65,9 +68,17 @@ export class SelftestRun {
     const { hsmTests, secretTests, rehearsals, installation } = this.plan
     // A plan that has only tests of Secrets Manager needs no utility and no admin.
     const hsms = hsmTests.length > 0 ? await this.#prepareHsms() : null
+    const newSecretTestbed = () => this.#newSecretTestbed()
+    const prerequisites = secretTests.filter(({ isPrerequisite }) => isPrerequisite)
+    const laterSecretTests = secretTests.filter(({ isPrerequisite }) => !isPrerequisite)
+    this.#accessBlocker = await this.#runSequentially(prerequisites, newSecretTestbed)
     const hsmBlocker =
       hsms && (await this.#runSequentially(hsmTests, ({ id }) => this.#newHsmTestbed(hsms, id)))
-    const secretBlocker = await this.#runSequentially(secretTests, () => this.#newSecretTestbed())
+    const secretBlocker = await this.#runSequentially(
+      laterSecretTests,
+      newSecretTestbed,
+      this.#accessBlocker,
+    )
     if (hsms) {
       const newTestbed = ({ id }: Assumption<FamilyTestbed>) =>
         new FamilyTestbed(this.#newHsmTestbed(hsms, id), this.#newSecretTestbed(), installation)
@@ -82,6 +93,7 @@ export class SelftestRun {
       canceled: this.#io.wasInterrupted,
       cleanUpErrors: this.#cleanUpErrors,
       chores: this.#chores,
+      leftoverUsers: this.#leftoverUsers,
     })
   }
 
@@ -138,6 +150,7 @@ export class SelftestRun {
       const { testOutcome, cleanUpError } = await runTest(assumption, testbed, this.#io)
       this.#addResult(assumption, testOutcome)
       this.#chores.push(...(testbed.chores ?? []))
+      this.#leftoverUsers.push(...(testbed.leftoverUsers ?? []))
       this.#killedSession ??= judgeKilledSession(testbed.killedSessionMs ?? null, testOutcome)
       if (cleanUpError) this.#cleanUpErrors.push(cleanUpError)
       if (cleanUpError || blocksLaterTests(assumption, testOutcome)) blockedBy = assumption.id
@@ -147,7 +160,9 @@ export class SelftestRun {
 
   #findReasonToSkip({ manualStep }: Assumption, blockedBy: string | null): TestOutcome | null {
     if (this.#io.wasInterrupted) return CANCELED
-    if (blockedBy) return { outcome: 'skipped', reason: `the test "${blockedBy}" had an error` }
+    // Without Secrets Manager, the whole run must be repeated, so a paid HSM would be wasted.
+    const blocker = blockedBy ?? (manualStep ? this.#accessBlocker : null)
+    if (blocker) return { outcome: 'skipped', reason: `the test "${blocker}" had an error` }
     if (manualStep && this.options.askPerson === null)
       return { outcome: 'skipped', reason: '--yes leaves out the steps that need you' }
     return null

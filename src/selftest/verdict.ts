@@ -37,6 +37,8 @@ export interface SelftestResult {
   readonly cleanUpErrors: readonly LockstepError[]
   /** The steps with which a person has yet to undo what they set up for a test. */
   readonly chores: readonly Step[]
+  /** The users of other selftests. This run doesn't delete them, since their run may be at work. */
+  readonly leftoverUsers: readonly string[]
 }
 
 const GROUPS_WITH_KEYS: readonly CommandGroup[] = ['keys', 'alternate']

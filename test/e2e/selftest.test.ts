@@ -1,5 +1,6 @@
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import { AwsSecret } from '../../src/aws/secret.js'
+import { TerminalIo } from '../../src/cli/terminal/terminal-io.js'
 import { LockstepError } from '../../src/core/errors/errors.js'
 import { UTILITIES } from '../../src/core/model/utility.js'
 import { HsmTestbed } from '../../src/selftest/hsm-testbed.js'
@@ -7,6 +8,7 @@ import { SecretTestbed } from '../../src/selftest/secret-testbed.js'
 import { expectScreen } from '../assertions/screens.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { spawnProgram } from '../harness/lockstep.js'
 import { onHsmRequest } from '../harness/simulator.js'
 import { expectReplay, parseReport } from '../selftest/replay.js'
 import {
@@ -241,5 +243,43 @@ test('a person is asked for the manual steps, and after Ctrl-C is told how to un
     /Canceled after 3 of 4 tests passed.*delete-hsm.*iptables -D.*read report.txt/s,
   )
   expect(JSON.stringify(await sim.state())).not.toContain('selftest_')
+  expect(parseReport(readReport()).findings.join()).toMatch(
+    /Delete the HSM.*Remove the firewall rule/,
+  )
   await expectReplay(parseReport(readReport()))
+})
+
+test("nobody is asked for a paid HSM if the run can't create secrets", async () => {
+  const { sim, host } = await openSelftestWorkspace('cloudhsm-cli')
+  await sim.fault('action-denied', '--action', 'CreateSecret')
+  using ask = jest
+    .spyOn(TerminalIo.prototype, 'askYesNo')
+    .mockResolvedValueOnce(true)
+    .mockResolvedValue(false)
+  const { stdout } = await runOnFleet(host(), `${SELFTEST} ${BOTH} --only partial-login,read-lag`)
+  expect(stdout).toContain('denied CreateSecret')
+  expect(ask.mock.calls).toEqual([['Run the tests?']])
+})
+
+test("another run's users are named, and not deleted", async () => {
+  const { sim, run } = await openSelftestWorkspace('cmu')
+  {
+    using _ = jest.spyOn(HsmTestbed.prototype, 'deleteUsers').mockResolvedValue()
+    await run(`${SOURCE_ONLY} --only admin`)
+  }
+  const { stdout } = await run(`${SOURCE_ONLY} --only admin`)
+  const [left = 'no user'] = /selftest_\w+/.exec(JSON.stringify(await sim.state())) ?? []
+  expect(stdout).toContain(`Another selftest has left CU:${left}`)
+})
+
+test("the simulator's manual steps work in a shell with another folder and PATH", async () => {
+  const { host } = await openSelftestWorkspace('cloudhsm-cli')
+  using write = jest.spyOn(TerminalIo.prototype, 'write')
+  using _ = jest.spyOn(TerminalIo.prototype, 'askYesNo').mockImplementation(async () => {
+    const [command = ''] = /.*lockstep-sim.*/.exec(String(write.mock.lastCall?.[1])) ?? []
+    await spawnProgram('/bin/sh', ['-c', command], { cwd: '/', env: { PATH: '/nowhere' } }).ended
+    return true
+  })
+  const result = await runOnFleet(host(), `${SELFTEST} ${SOURCE_ONLY} --only lost-hsm`)
+  expect(result).toMatchObject({ exitCode: 0 })
 })

@@ -1,10 +1,14 @@
 // The screens of `selftest`.
 
+import { dirname } from 'node:path'
 import { groupBy } from '../../core/collections.js'
 import { Message } from '../../core/errors/errors.js'
 import { formatCluster } from '../../core/model/cluster.js'
+import { packagePath } from '../../core/package-path.js'
+import { ExternalCommand } from '../../core/steps/command.js'
 import { type Step, stepLines } from '../../core/steps/step.js'
-import { formatList, pluralize, shortenList } from '../../core/text/format.js'
+import { formatList, pluralize, shellQuote, shortenList } from '../../core/text/format.js'
+import { HsmFailure } from '../../hsm/api/hsm-client.js'
 import { programPath } from '../../hsm/client-config/installation.js'
 import { describeRequiredHostConfig } from '../../hsm/cloudhsm-cli/host-config-fallback.js'
 import { COMMAND_GROUPS, UnexpectedResultError } from '../../selftest/assumption.js'
@@ -93,12 +97,19 @@ export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): B
  * Says what a person has to do for a test. On the simulator, it shows the matching fault instead,
  * so that nobody changes a real firewall.
  */
-export function renderManualStep(step: ManualStep, { simulated }: SelftestPlan): Block[] {
+export function renderManualStep(
+  step: ManualStep,
+  { simulated, installation }: SelftestPlan,
+): Block[] {
   if (!simulated || !step.fault) return stepLines(step)
+  // Another terminal has neither the sandbox's PATH nor its current folder.
+  const program = [process.execPath, packagePath('bin/lockstep-sim.js')].map(shellQuote).join(' ')
+  // The simulator keeps its utilities in its own folder.
+  const folder = dirname(programPath(installation.utility, installation.utilityPath))
   return [
     `On AWS, you would be told: ${step.instruction.replace(/:$/, '.')}`,
     'On the simulator, run this in another terminal instead:',
-    `  lockstep-sim fault --dir sim ${step.fault}`,
+    ExternalCommand.of(program, 'fault', step.fault, '--dir', shellQuote(folder)),
   ]
 }
 
@@ -113,10 +124,13 @@ export function renderSelftest(
   plan: SelftestPlan,
   out: string | undefined,
 ): Block[] {
-  const { tests, verdicts, cleanUpErrors, killedSession, requiredHostConfig } = result
+  const { tests, verdicts, cleanUpErrors, killedSession, requiredHostConfig, leftoverUsers } =
+    result
   const withErrors = tests.filter((test) => 'error' in test)
   const remedies = withErrors
     .filter(({ outcome }) => outcome === 'inconclusive')
+    // This failure's remedy is to raise response-timeout, which the selftest doesn't read.
+    .filter(({ error }) => !(error instanceof HsmFailure && error.kind === 'not-responding'))
     .flatMap(({ error }) => error.remedy ?? [])
   const rows = verdicts.map(({ group, safety }) => [
     COMMAND_GROUPS[group],
@@ -135,12 +149,16 @@ export function renderSelftest(
         problem('unknown', `Skipped ${shortenList(group.map(({ id }) => id))}, because ${reason}.`),
       ),
       ...cleanUpErrors.map(({ text }) => problem('failed', text)),
-      ...warnings(requiredHostConfig !== null && describeRequiredHostConfig(requiredHostConfig)),
+      ...warnings(
+        requiredHostConfig !== null && describeRequiredHostConfig(requiredHostConfig),
+        leftoverUsers.length > 0 &&
+          `Another selftest has left ${formatList(leftoverUsers)} on the HSMs. Once it has ended, delete its users with AWS's utility.`,
+      ),
     ],
     killedSession !== null && describeKilledSession(killedSession),
     tests.length < assumptionsOf(plan.installation.utility).length &&
       '--only left out the other tests.',
-    cleanUpErrors.length === 0 && 'No test users, keys or secrets are left.',
+    cleanUpErrors.length === 0 && 'This run has left no users, keys or secrets.',
     renderSteps(
       ...cleanUpErrors.map(({ remedy }) => remedy),
       ...(plan.simulated ? [] : result.chores),

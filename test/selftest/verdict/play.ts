@@ -40,7 +40,7 @@ export function playSelftest(platform: Platform): Promise<SelftestResult> {
     const write = jest.spyOn(TerminalIo.prototype, 'write')
     const ask = jest.spyOn(TerminalIo.prototype, 'askYesNo').mockImplementation(async () => {
       const screen = write.mock.calls.map(([, text]) => text).join('')
-      for (const [, fault = ''] of screen.matchAll(/lockstep-sim fault --dir sim (.*)/g))
+      for (const [, fault = ''] of screen.matchAll(/lockstep-sim\.js'? fault (.*) --dir /g))
         await deployment.fault(fault)
       await deployment.followConfigAdvice(screen)
       write.mockClear()
