@@ -135,7 +135,7 @@ export const clusterFlag = Flags.custom<ClusterRef>({
 
 /** Makes a flag that says where a user's password comes from. */
 export const userPasswordFlag = Flags.custom<UserPasswordFlag>({
-  helpValue: '[USER=]SOURCE',
+  helpValue: 'SOURCE',
   multipleNonGreedy: true,
   async parse(text) {
     const [, user = null, source = text] = /^((?:C[UO]:|crypto-user:)?\w+)=(.*)/s.exec(text) ?? []
@@ -146,15 +146,15 @@ export const userPasswordFlag = Flags.custom<UserPasswordFlag>({
 /** The flag `--current-password`, which can be repeated for each user. */
 export const currentPasswordFlag = userPasswordFlag({
   summary:
-    "Give the user's current password: prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
+    "Give the user's current password: prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME. For one of several users, write USER=SOURCE",
   multiple: true,
 })
 
 /** The flag `--admin-password`, which can be repeated for each cluster. */
 export const adminPasswordFlag = Flags.custom<AdminPasswordFlag>({
   summary:
-    "Read the admin's password from prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
-  helpValue: '[CLUSTER=]SOURCE',
+    "Read the admin's password from prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME. For only one cluster, write CLUSTER=SOURCE",
+  helpValue: 'SOURCE',
   multipleNonGreedy: true,
   parse: async (text) => parseAdminPassword(text),
 })({ multiple: true })

@@ -2,6 +2,7 @@
 // do.
 
 import { type Command, CommandHelp, Help } from '@oclif/core'
+import { packagePath } from '../core/package-path.js'
 import { breakCommand } from './render/lines.js'
 
 /** Every command, under the task that it's for. A test notices one that is missing. */
@@ -31,7 +32,8 @@ lockstep rotate start payments
 lockstep dr failover payments --lost us-east-1`
 
 const LEARN_MORE = `Add --help to a command for its examples and flags.
-Run "lockstep autocomplete" to set up your shell's completion.`
+Run "lockstep autocomplete" to set up your shell's completion.
+The guides are in this folder, and README.md lists them:`
 
 const SECTION_ORDER = ['EXAMPLES', 'DESCRIPTION', 'USAGE', 'ARGUMENTS', 'FLAGS']
 
@@ -47,6 +49,14 @@ class ExamplesFirstHelp extends CommandHelp {
       breakCommand(this.render(String(example)), this.opts.maxWidth),
     )
     return lines.map((line) => line.slice(this.indentSpacing)).join('\n')
+  }
+
+  /** Adds the required flags to the usage, which oclif would show with all flags or with none. */
+  protected override defaultUsage(): string {
+    const required = Object.values(this.command.flags).flatMap((flag) =>
+      flag.required && flag.type === 'option' ? `--${flag.name} ${flag.helpValue}` : [],
+    )
+    return [super.defaultUsage(), ...required].join(' ')
   }
 
   /** Formats the description without the summary, which oclif would repeat here. */
@@ -85,7 +95,8 @@ export default class HelpByTask extends Help {
         about,
         this.section('EXAMPLES', EXAMPLES),
         ...tasks,
-        this.section('LEARN MORE', LEARN_MORE),
+        // oclif would wrap a long path.
+        `${this.section('LEARN MORE', LEARN_MORE)}\n    ${packagePath('docs')}`,
       ].join('\n\n'),
     )
   }

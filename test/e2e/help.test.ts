@@ -10,9 +10,14 @@ test('the help has every command under its task', async () => {
   const { stdout } = await runLockstep(['--help'])
   for (const { id } of config.commands.filter(({ pluginName }) => pluginName === config.name))
     expect(stdout).toContain(`\n  ${id.replace(':', ' ')}  `)
-  expectScreen('help.txt', stdout)
+  expectScreen('help.txt', stdout.replace(projectPath('docs'), 'PACKAGE/docs'))
 })
 
 test("a command's help begins with its examples", async () => {
   expectScreen('help-failover.txt', (await runLockstep(['dr', 'failover', '--help'])).stdout)
+})
+
+test('the usage has the required flags, and no others', async () => {
+  const { stdout } = await runLockstep(['users', 'sync', '--help'])
+  expect(stdout).toContain('$ lockstep users sync [FAMILY] --user NAME|ID --from PLACE\n')
 })

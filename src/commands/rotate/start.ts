@@ -58,7 +58,8 @@ export default class RotateStart extends ChangeCommand {
       relationships: [{ type: 'none', flags: FOR_ONE_ROTATION }],
     }),
     'new-password': userPasswordFlag({
-      summary: 'Read the new password from here instead of generating it, e.g. prompt',
+      summary:
+        'Read the new password from here instead of generating it, e.g. prompt. For one of several users, write USER=SOURCE',
       multiple: true,
     }),
     'current-password': currentPasswordFlag,
