@@ -26,11 +26,11 @@ say '4. Check that applications could log in to every Region.'
 run 'lockstep check payments'
 
 say '5. Lose a Region, and fail over.'
-run 'lockstep-sim fault --dir sim region-lost --region us-east-1'
+run 'lockstep-sim fault region-lost --region us-east-1'
 run 'lockstep dr failover payments --lost us-east-1 --yes'
 
 say '6. Bring the Region back, and fail back.'
-run 'lockstep-sim fault --dir sim region-lost --region us-east-1 --off'
+run 'lockstep-sim fault region-lost --region us-east-1 --off'
 run 'lockstep dr failback payments --yes'
 
 say 'That was the demo. To type these commands yourself, run: npm run sandbox'

@@ -32,5 +32,5 @@ for name in $(compgen -A function); do export -nf "${name?}"; done
 export HOME=$folder TMPDIR=$folder/.tmp
 
 cd "$folder" || exit
-variables=$(lockstep-sim env --dir sim)
+variables=$(lockstep-sim env)
 eval "$variables"

@@ -25,7 +25,7 @@ test.each([
   'npm start',
   'npm test',
   'npm run sandbox',
-  'bin/lockstep-sim.js start --dir sim',
+  'bin/lockstep-sim.js start',
 ])('on macOS, `%s` points to the dev container before it does anything', async (command) => {
   const cwd = await copyOf('bin', 'package.json')
   const home = await newFolder()

@@ -44,7 +44,7 @@ test('Ctrl-C ends a command in the sandbox, and leaves the simulator running', a
   await screen.until(/^waiting$/m)
   screen.type('\x03')
   await screen.until(/\^C\n\(sandbox\) \$$/)
-  screen.type('lockstep-sim state --dir sim; exit\r')
+  screen.type('lockstep-sim state; exit\r')
   expect(await screen.ended).toBe(0)
 })
 
@@ -68,7 +68,7 @@ test.each([
 test("the sandbox finds a fleet's file from the folder in which npm was started", async () => {
   const options = {
     env: { INIT_CWD: projectPath('fixtures') },
-    stdin: 'lockstep-sim state --dir sim',
+    stdin: 'lockstep-sim state',
   }
   const { stdout } = await spawnProgram(SANDBOX, ['fleets/two-hsms.yaml'], options).ended
   expect(stdout.match(/ hsm-/g)).toHaveLength(2)

@@ -5,7 +5,9 @@ import { OPERATIONS } from '../hsm/protocol.js'
 /** The text of `lockstep-sim --help`. */
 export const HELP = `Simulate AWS and the HSMs of CloudHSM clusters, for tests and game days.
 
-  lockstep-sim COMMAND --dir DIR [FLAGS] [--json]
+  lockstep-sim COMMAND [FLAGS] [--dir DIR] [--json]
+
+DIR is the simulator's folder, by default ./sim.
 
 COMMANDS
   start                 Run a fleet and print a line of JSON when it's ready
@@ -23,8 +25,8 @@ COMMANDS
   fault NAME            Turn a fault on or off: lockstep-sim fault --help
 
 EXAMPLE
-  lockstep-sim start --dir sim > sim.log &
-  eval "$(lockstep-sim env --dir sim --wait)"
+  lockstep-sim start > sim.log &
+  eval "$(lockstep-sim env --wait)"
 
 EXIT CODES  0 done  1 unexpected error  2 invalid input  3 refused
             6 check found an HSM without the password`
@@ -32,7 +34,7 @@ EXIT CODES  0 done  1 unexpected error  2 invalid input  3 refused
 /** The text of `lockstep-sim fault --help`. */
 export const FAULT_HELP = `Turn a fault on, or off with --off.
 
-  lockstep-sim fault NAME --dir DIR [FLAGS] [--off] [--json]
+  lockstep-sim fault NAME [FLAGS] [--off] [--dir DIR] [--json]
 
 HSM FAULTS (every HSM, or choose with --hsm, --cluster, --region)
 ${formatFaults('hsm')}
@@ -64,7 +66,7 @@ FLAGS
   --operation OP               Default: every operation that changes users
 ${OPERATIONS.join(', ').replace(/(.{1,72})(?: |$)/g, '      $1\n')}
 EXAMPLE
-  lockstep-sim fault unreachable --dir sim --region eu-west-1`
+  lockstep-sim fault unreachable --region eu-west-1`
 
 function formatFaults(target: FaultDefinition['target']): string {
   return Object.entries<FaultDefinition>(FAULTS)

@@ -9,7 +9,7 @@ export const TEXT = { type: 'string' } as const
 /** A flag without a value. */
 export const BOOLEAN = { type: 'boolean' } as const
 
-const COMMON_FLAGS = { dir: TEXT, json: BOOLEAN }
+const COMMON_FLAGS = { dir: { ...TEXT, default: 'sim' }, json: BOOLEAN }
 const SEE_HELP = 'See all commands and flags:\n  lockstep-sim --help'
 
 /**

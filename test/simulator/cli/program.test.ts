@@ -261,7 +261,7 @@ describe('env', () => {
 describe('invalid input', () => {
   test.each<[string, readonly string[], number, string]>([
     ['an unknown command', ['begin'], 2, 'unknown command "begin"'],
-    ['a missing --dir', ['state'], 2, 'missing flag --dir'],
+    ['an empty --dir', ['state', '--dir='], 2, 'missing flag --dir'],
     [
       'a folder without a simulator',
       ['state', '--dir', '/nonexistent'],
