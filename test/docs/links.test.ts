@@ -21,16 +21,28 @@ test('every link between pages leads to a file and a heading that exist', () => 
 })
 
 test('every page that the program or a template names exists', () => {
-  const named = ['src', 'templates', 'scripts', 'deploy']
-    .flatMap((folder) => readdirSync(projectPath(folder), { recursive: true, withFileTypes: true }))
-    .filter((entry) => entry.isFile())
-    .flatMap(
-      ({ parentPath, name }) =>
-        readFileSync(resolve(parentPath, name), 'utf8').match(/docs\/[\w-]+\.md/g) ?? [],
-    )
+  const named = readSources().match(/docs\/[\w-]+\.md/g) ?? []
   expect(named).not.toEqual([])
   expect(named.filter((page) => !existsSync(projectPath(page)))).toEqual([])
 })
+
+test('every heading that a message quotes is on the page that it names', () => {
+  const quotes = [...readSources().matchAll(/"([^"\n]+?)\\?" in (docs\/[\w-]+\.md)/g)]
+  expect(quotes).not.toEqual([])
+  const broken = quotes.filter(
+    ([, heading, page = '']) => !readProse(projectPath(page)).includes(` ${heading}\n`),
+  )
+  expect(broken.map(([quote]) => quote)).toEqual([])
+})
+
+/** Returns the text of all files that can send a reader to a page. */
+function readSources(): string {
+  return ['src', 'templates', 'scripts', 'deploy']
+    .flatMap((folder) => readdirSync(projectPath(folder), { recursive: true, withFileTypes: true }))
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => readFileSync(resolve(parentPath, name), 'utf8'))
+    .join('\n')
+}
 
 function readProse(page: string): string {
   return readFileSync(page, 'utf8').replaceAll(FENCED_BLOCK, '')
