@@ -10,6 +10,7 @@ import { Message } from '../../core/errors/errors.js'
 import type { AnyCommand } from '../../core/steps/command.js'
 import type { Step } from '../../core/steps/step.js'
 import { stepLines } from '../../core/steps/step.js'
+import { capitalize } from '../../core/text/format.js'
 import type { Text, Tone } from './style.js'
 
 /** A part of a screen. A text is one line, which a narrow terminal wraps. */
@@ -84,7 +85,8 @@ export function indented(blocks: readonly Block[]): Block[] {
 /** Returns a problem with its details, and with its remedy if that isn't the screen's next step. */
 export function problem(tone: Tone, message: string | Message, remedy: Step | null = null): Marked {
   const { headline, details } = Message.from(message)
-  return new Marked(tone, headline, [...details, ...stepLines(remedy)])
+  const text = tone === 'warning' ? capitalizeFragment(headline) : headline
+  return new Marked(tone, text, [...details, ...stepLines(remedy)])
 }
 
 /** Returns a warning for each message, and leaves out those that are false or null. */
@@ -104,4 +106,15 @@ export function paragraphs(...parts: (Block | readonly Block[] | false)[]): Bloc
 
 function hasContent(block: Block): boolean {
   return !(block instanceof Table || block instanceof Facts) || block.rows.length > 0
+}
+
+/**
+ * Gives an error's headline the capital letter that other warnings have. It knows only the usual
+ * first words, because a name, such as a family's or a Region's, must keep its case.
+ */
+function capitalizeFragment(headline: string): string {
+  return headline.replace(
+    /^(the|there|this|no|only|another|you|whoever|can't|couldn't) /,
+    capitalize,
+  )
 }

@@ -23,7 +23,7 @@ export const PHASE_TITLES: Record<Phase, string> = {
 /** What the last event about a user on a target means. */
 export const TARGET_RESULTS: Record<TargetEvent['type'], Verdict> = {
   write: { tone: 'failed', text: 'not confirmed' },
-  'write-failed': { tone: 'failed', text: 'failed, password not known' },
+  'write-failed': { tone: 'failed', text: 'failed or not confirmed' },
   copied: { tone: 'ok', text: 'success reported' },
   verified: { tone: 'ok', text: 'login verified' },
   accepted: { tone: 'ok', text: 'not confirmed, but login verified' },

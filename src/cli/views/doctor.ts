@@ -70,11 +70,19 @@ export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): B
       ...distinctBy(failedChecks, ({ message }) => String(message)).map((check) =>
         problem('failed', check.message, needsInit(check) ? null : check.remedy),
       ),
-      ...shownNotes.map(({ message }) => problem('warning', message)),
+      ...shownNotes.filter(needsAction).map(({ message }) => problem('warning', message)),
+      ...shownNotes
+        .filter((note) => !needsAction(note))
+        .map(({ message }) => paint('detail', `Note: ${message.headline}`)),
       ...renderHiddenNotesHint(notes.length - shownNotes.length),
     ],
     renderSteps(next),
   )
+}
+
+/** Tells whether a note is about a utility without `--config`, or about who can read the state. */
+function needsAction({ topic }: DoctorCheck): boolean {
+  return topic === 'utility' || topic === 'state'
 }
 
 function cellOfChecks(checks: readonly DoctorCheck[]): Text {

@@ -54,7 +54,7 @@ function describeNote(note: PlanNote): string | string[] {
     case 'finishes-admin-rotation':
       return 'This finishes an earlier run, with the passwords that it has generated.'
     case 'empty-admin-state':
-      return `${note.user} exists, but admin-state is empty in ${formatList(note.regions)}. If you have moved it, copy the former state there first. Only that has the passwords of cold clusters and backups.`
+      return `${note.user} exists, but admin-state is empty in ${formatList(note.regions)}. That is normal in a new Region. If you have moved admin-state, copy the former state there first. Only that has the passwords of cold clusters and backups.`
     case 'undoes-rotation': {
       const undone = `This undoes the rotation of ${formatMinute(note.at)}`
       return note.reason ? `${undone}, whose reason was: ${note.reason}` : `${undone}.`
@@ -96,7 +96,7 @@ function describeMissingUser({ user, targets, action }: MissingUserNote): string
       return `lockstep will copy ${user} to ${where}.`
     case 'copy-from-clone':
       return `lockstep will copy ${user} from a clone to ${where}. If that fails, it creates a new user, which has no keys.`
-    case 'create-admin':
+    case 'create':
       return `lockstep will create ${user} on ${where}.`
     case 'create-without-keys':
       return `lockstep will create ${user} on ${where}. A new user has no keys.`

@@ -231,7 +231,9 @@ export function passwordCell({ state, clusters, condition }: RegionStatus, statu
     .map(({ verified, refused }) => {
       if (isRefusing(condition) && refused.length > 0) return paint('failed', 'refused')
       if (verified === null)
-        return state === 'pending' ? 'not changed' : paint('unknown', 'unknown')
+        return state === 'pending' && status.desired?.name === 'new'
+          ? 'previous'
+          : paint('unknown', 'unknown')
       const name = generationLabel(verified.generation, status)
       return state === 'behind' ? paint('warning', name) : name
     })

@@ -41,7 +41,8 @@ const SENTENCES = {
   'admins-from-backup': "Before you delete the started HSMs, update their admins' passwords:",
   'if-admin-state-moved':
     "If you have moved admin-state, copy each Region's former state there, as docs/change-a-family.md shows.",
-  'if-no-former-admin-state': "Only if there is no former state, replace both admins' passwords:",
+  'if-no-former-admin-state':
+    "Only if there is no former state, as in a Region that you have added, replace both admins' passwords:",
 
   // Unfinished changes
   'rotate-unfinished': 'Finish the rotation:',
@@ -120,7 +121,19 @@ export function formatInstruction(
   if (first === undefined) return formatReason(reason)
   const rest = formatInstruction(reason, later)
   if (first === 'traffic-back') return `When the traffic is back, ${uncapitalize(rest)}`
+  if (reason === 'needs-rotation' && later.length === 0 && isApplicationsMoved(first))
+    return `When nothing reads ${formatList(first.names)} any more, rotate:`
   return `${formatPrecondition(first)} ${rest}`
+}
+
+function isApplicationsMoved(
+  precondition: Precondition,
+): precondition is Named<'applications-moved'> {
+  return (
+    typeof precondition === 'object' &&
+    'type' in precondition &&
+    precondition.type === 'applications-moved'
+  )
 }
 
 function formatReason(reason: Reason): string {

@@ -53,7 +53,7 @@ interface ResourceIndex {
 }
 
 const SHARING_RULE =
-  'If lockstep rotates an admin, all families that use that admin must have the same clusters, admin, admin-password, second-admin and admin-state.'
+  'If lockstep rotates an admin, all families that use that admin must have the same clusters, admin, admin-password, second-admin and admin-state. To share those settings, move them to "defaults".'
 
 /** Indexes what a file's families use, so that `findConflict` needn't compare every pair of them. */
 export function indexResources(families: readonly FamilySettings[]): ResourceIndex {
@@ -190,15 +190,17 @@ function findCollision(family: FamilySettings, index: ResourceIndex): Conflict |
 }
 
 function describeCollision(
-  ownUse: ResourceUse,
+  ownUse: IndexedUse,
   use: ResourceUse,
   otherFamily: FamilySettings | null,
 ): Conflict {
-  const otherKey = otherFamily ? `${use.key} of family ${otherFamily.name}` : use.key
+  const sharers = otherFamily
+    ? `the families ${ownUse.family.name} (${ownUse.key}) and ${otherFamily.name} (${use.key})`
+    : `${ownUse.key} and ${use.key}`
   const rule = ownUse.group && ownUse.key === use.key ? SHARING_RULE : ''
   return {
     key: ownUse.key,
-    message: new Message(`${ownUse.key} and ${otherKey} can't share ${ownUse.resource}`, rule),
+    message: new Message(`${sharers} can't share ${ownUse.resource}`, rule),
   }
 }
 

@@ -68,12 +68,12 @@ export interface MissingUserNote {
   /**
    * What the run is expected to do. Keys belong to a crypto user's ID, which only a copy keeps. A
    * plain `copy` comes from the same cluster. It's `create-risking-keys` if this change can't copy
-   * the user, although a repair could.
+   * the user, although a repair could. A plain `create` is for a user who has no keys to lose.
    */
   readonly action:
     | 'copy'
     | 'copy-from-clone'
-    | 'create-admin'
+    | 'create'
     | 'create-without-keys'
     | 'create-risking-keys'
 }

@@ -2,7 +2,7 @@
 // the writer decides for each target, from the HSMs' answers at that time. Keep the two in step.
 
 import type { ClusterId } from '../../core/ids.js'
-import { type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
+import { findUser, type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
 import { hasRefused } from '../../family/logins/login.js'
 import { isStopped } from '../../family/regions/condition.js'
@@ -57,7 +57,7 @@ export function predictUserCreation(
     return sources.get(clusterId)?.users.some((other) => sameUser(other, user)) ?? false
   }
 
-  if (user.type !== 'CU') return 'create-admin'
+  if (user.type !== 'CU' || beginsAlternating(plan, user)) return 'create'
   const hasLocalSource = plan.regions
     .flatMap(({ listings }) => listings)
     .some((from) => from.target.clusterId === clusterId && canCopyUser(user, from, lacking))
@@ -68,6 +68,15 @@ export function predictUserCreation(
   const desired = credentialsOf(plan.family.settings, desiredGeneration(storedHistory(plan)))
   const wouldRepairCopy = isSettled && isRestoredBy(predictRestoreSources(plan, desired))
   return wouldRepairCopy ? 'create-risking-keys' : 'create-without-keys'
+}
+
+/** Tells whether a rotation creates the second alternating user, which no cluster has yet. */
+function beginsAlternating({ family, kind, regions }: Plan, user: HsmUserRef): boolean {
+  const { alternate, users } = family.settings
+  if (!alternate || rulesOf(kind).password !== 'new' || sameUser(user, users[0])) return false
+  return regions
+    .flatMap(({ listings }) => listings)
+    .every((listing) => !findUser(listing.users, user))
 }
 
 /**

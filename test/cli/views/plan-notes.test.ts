@@ -6,7 +6,7 @@ import { rotatedWorld } from '../../world/world.js'
 test.each([
   ['copy', /copy app to hsm-a and hsm-b\.$/],
   ['copy-from-clone', /copy app from a clone .* If that fails, it creates/],
-  ['create-admin', /create app on hsm-a and hsm-b\.$/],
+  ['create', /create app on hsm-a and hsm-b\.$/],
   ['create-without-keys', /create app .* has no keys/],
   ['create-risking-keys', /create app .* may lose its keys/],
 ] as const)('the note on a missing user says what %s means', (action, words) => {

@@ -301,7 +301,7 @@ describe('several families', () => {
   ])("two families can't share %s", async (_, own, other) => {
     const keys = other.includes(' state:') ? other : `${other}, ${OTHER_STATE}`
     const error = await errorOf(() => parse(`${own}\n  other: {${keys}}`))
-    expect(error.message).toContain("of family other can't share")
+    expect(error.message).toMatch(/families payments \(.*\) and other \(.*\) can't share/)
   })
 
   test.each([

@@ -237,3 +237,12 @@ test('a job leaves a lost user to a repair, which can still copy it', async () =
   expect(commandsIn(job.next)).toEqual(['lockstep repair payments'])
   expect(summarize(world, await world.change('repair'))).toEqual(COPIED)
 })
+
+test.each([
+  ['every cluster', [US, EU], ['create', 'create']],
+  ['one cluster', [EU], ['create-without-keys']],
+])('a plan warns of the keys only if the second alternating user is lost: missing on %s', async (_, regions, planned) => {
+  const world = new World({ ...CMU, utility: 'cloudhsm-cli', alternate: true })
+  for (const region of regions) world.hsms.deleteUser(BATCH, region)
+  expect(summarize(world, await world.change('rotate')).planned).toEqual(planned)
+})
