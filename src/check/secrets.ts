@@ -65,7 +65,7 @@ function checkDesiredPassword(health: RegionHealth, regions: readonly Region[]):
       'SECRET_CHANGED',
       new Message(
         `the secret in ${name} has a password that lockstep didn't set`,
-        'If a tool such as CloudFormation has overwritten it, "A secret was overwritten" in docs/when-it-stops.md shows how to put the current password back.',
+        'If a tool such as CloudFormation has overwritten it, "A secret was overwritten" in docs/troubleshooting.md shows how to put the current password back.',
       ),
       { needs: 'repair' },
     )

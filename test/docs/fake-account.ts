@@ -1,4 +1,4 @@
-// The calls that docs/selftest.md makes to create and delete clusters. The simulator can't stand in
+// The calls that docs/test-clusters.md makes to create and delete clusters. The simulator can't stand in
 // for them, since its clusters are never uninitialized, and it has no security groups.
 
 /** The parameters of all calls. `aws` has checked that each call has those that it needs. */

@@ -30,7 +30,7 @@ test('every heading that a message quotes is on the page that it names', () => {
   const quotes = [...readSources().matchAll(/"([^"\n]+?)\\?" in (docs\/[\w-]+\.md)/g)]
   expect(quotes).not.toEqual([])
   const broken = quotes.filter(
-    ([, heading, page = '']) => !readProse(projectPath(page)).includes(` ${heading}\n`),
+    ([, heading, page = '']) => !readProse(projectPath(page)).includes(`# ${heading}\n`),
   )
   expect(broken.map(([quote]) => quote)).toEqual([])
 })

@@ -4,7 +4,7 @@ import { Config } from '@oclif/core'
 import { projectPath } from '../harness/project.js'
 
 const config = await Config.load({ root: projectPath(), userPlugins: false })
-const readme = readFileSync(projectPath('README.md'), 'utf8')
+const readme = readFileSync(projectPath('docs/README.md'), 'utf8')
 
 test.each([
   'doctor',
@@ -12,7 +12,7 @@ test.each([
   'check',
   'users verify',
   'selftest',
-])("the help's summary of %s has the question that the README's table gives it", async (name) => {
+])("the help's summary of %s has the question that the index's table gives it", async (name) => {
   const row = readme.split('\n').find((line) => line.includes(`| [\`${name}\`]`))
   const question = row?.split('|')[1]?.trim()
   const { summary } = await config.findCommand(name.replace(' ', ':'), { must: true }).load()

@@ -14,8 +14,8 @@ import { EU, US } from '../world/layout.js'
 import { blockOf, blocksIn, sectionOf } from './code-blocks.js'
 import { FakeAccount } from './fake-account.js'
 
-const CREATE = blocksIn(sectionOf('Create the test clusters', 'docs/selftest.md'), 'sh')
-const DELETE = blocksIn(sectionOf('Delete the test clusters', 'docs/selftest.md'), 'sh')
+const CREATE = blocksIn(sectionOf('Create the test clusters', 'docs/test-clusters.md'), 'sh')
+const DELETE = blocksIn(sectionOf('Delete the test clusters', 'docs/test-clusters.md'), 'sh')
 
 /** Replaces `sudo`, `sleep` and CloudHSM CLI. The test's folder stands in for /opt/cloudhsm. */
 const STAND_INS = `
@@ -90,28 +90,36 @@ testWith('aws', 'each block that deletes stops if its variables are empty', asyn
     await expect(paste(home, [block])).rejects.toThrow('parameter null or not set')
 })
 
-testWith('aws', "limit 3 shows each HSM's answers of the last hour", async () => {
-  // Source: AWS CloudHSM User Guide, "Interpreting HSM audit logs".
-  const events = [
-    { logStreamName: 'hsm-a', message: 'Response : 0:HSM Return: SUCCESS' },
-    { logStreamName: 'hsm-b', message: 'Response : 163:HSM Error: RET_USER_LOGIN_FAILURE' },
-  ]
-  const FilterLogEvents = jest.fn((_region: string, _input: { startTime: number }) => ({ events }))
-  const block = blockOf('When a login can fail', 'sh', { page: 'docs/limits.md' })
-  const variables = `REGION=${EU} CLUSTER=cluster-bbbbbbbbbbb`
+testWith(
+  'aws',
+  "the command for the audit log shows each HSM's answers of the last hour",
+  async () => {
+    // Source: AWS CloudHSM User Guide, "Interpreting HSM audit logs".
+    const events = [
+      { logStreamName: 'hsm-a', message: 'Response : 0:HSM Return: SUCCESS' },
+      { logStreamName: 'hsm-b', message: 'Response : 163:HSM Error: RET_USER_LOGIN_FAILURE' },
+    ]
+    const FilterLogEvents = jest.fn((_region: string, _input: { startTime: number }) => ({
+      events,
+    }))
+    const block = blockOf('Logins', 'sh', { page: 'docs/troubleshooting.md' })
+    const variables = `REGION=${EU} CLUSTER=cluster-bbbbbbbbbbb`
 
-  const output = await paste(await newFolder(), [variables, block], { FilterLogEvents })
+    const output = await paste(await newFolder(), [variables, block], { FilterLogEvents })
 
-  expect(output).toBe(events.map((event) => `${event.logStreamName}\t${event.message}\n`).join(''))
-  const [region, input] = FilterLogEvents.mock.calls[0] ?? []
-  const hours = Math.round((Date.now() - (input?.startTime ?? 0)) / 3_600_000)
-  expect({ region, hours, ...input }).toMatchObject({
-    region: EU,
-    hours: 1,
-    logGroupName: '/aws/cloudhsm/cluster-bbbbbbbbbbb',
-    filterPattern: '"CN_LOGIN" "app_crypto"',
-  })
-})
+    expect(output).toBe(
+      events.map((event) => `${event.logStreamName}\t${event.message}\n`).join(''),
+    )
+    const [region, input] = FilterLogEvents.mock.calls[0] ?? []
+    const hours = Math.round((Date.now() - (input?.startTime ?? 0)) / 3_600_000)
+    expect({ region, hours, ...input }).toMatchObject({
+      region: EU,
+      hours: 1,
+      logGroupName: '/aws/cloudhsm/cluster-bbbbbbbbbbb',
+      filterPattern: '"CN_LOGIN" "app_crypto"',
+    })
+  },
+)
 
 /** Gives each Region a cluster, a backup and a secret that must stay. Returns the clusters' IDs. */
 function addProduction(account: FakeAccount): string[] {

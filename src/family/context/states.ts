@@ -245,11 +245,11 @@ function remedyForForgery(family: StateDependencies, region: RegionName): string
   const { state, stateName } = family.settings
   if (!STATE_KINDS[state.kind].isAwsSecret) return null
   if (stateName === 'admin-state')
-    return `This is the admin-state, ${state.value}. Don't empty it, since it may have the only copy of the admins' passwords. If no release has that format, docs/when-it-stops.md says how to restore it.`
+    return `This is the admin-state, ${state.value}. Don't empty it, since it may have the only copy of the admins' passwords. If no release has that format, "The state is damaged" in docs/troubleshooting.md says how to restore it.`
   const secret = new AwsSecret(family.aws, family.scopeOf(region), state.value)
   return {
     instruction:
-      "If no release has that format, the number is forged. Then restore the version from before, as docs/when-it-stops.md shows. Only if no good version is left, empty the state. That erases this Region's history, and loses any password that no other Region or secret has:",
+      'If no release has that format, the number is forged. Then restore the version from before, as "The state is damaged" in docs/troubleshooting.md shows. Only if no good version is left, empty the state. That erases this Region\'s history, and loses any password that no other Region or secret has:',
     command: secret.awsCommand('put-secret-value', { value: '{}' }),
   }
 }

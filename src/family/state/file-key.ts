@@ -70,7 +70,7 @@ export class FileKey {
       throw new LockstepError(
         'PASSWORD_UNUSABLE',
         `that ${noun} doesn't open ${this.path}`,
-        `Use the ${noun} that the state was created with. It isn't an HSM's password. docs/secrets.md says what to do if you have lost it.`,
+        `Use the ${noun} that the state was created with. It isn't an HSM's password. If you can't find it, see "You have lost the passphrase" in docs/troubleshooting.md.`,
       )
     })
   }

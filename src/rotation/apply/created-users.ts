@@ -85,7 +85,7 @@ function toFinding({ cluster, user }: CreatedUser): Finding {
       'Applications can log in there, but the new user may have none of their keys.',
     ),
     remedy: {
-      instruction: `Test whether applications in ${cluster.region} find their keys, before you send traffic there. If they don't, stop them, and get the keys back from a clone or a backup. The steps are under "A re-created user may lose its keys" in docs/limits.md.`,
+      instruction: `Test whether applications in ${cluster.region} find their keys, before you send traffic there. If they don't, stop them, and get the keys back from a clone or a backup. The steps are under "A re-created user may lose its keys" in docs/troubleshooting.md.`,
     },
   }
 }

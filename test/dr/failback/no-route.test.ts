@@ -77,7 +77,7 @@ describe('a failback with --no-keys', () => {
     moveToSourceHost(world)
     expect((await errorOf(failBack(world, { keys: false }))).code).toBe('HSM_UNREACHABLE')
 
-    // This is the way out that docs/disaster-recovery.md describes.
+    // This is the way out that docs/troubleshooting.md describes.
     world.hsms.setReachable(US, false)
     world.hsms.setReachable(EU, true)
     await world.change('rotate', { isInteractive: true })

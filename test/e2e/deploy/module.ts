@@ -83,7 +83,7 @@ export function containerOf(resources: Resources, job: string): Attributes {
 }
 
 /**
- * Copies deploy/ into an empty folder as docs/production-ecs.md says, and adds a folder of plugins
+ * Copies deploy/ into an empty folder as docs/production.md says, and adds a folder of plugins
  * that has the installed provider.
  */
 export async function copyDeployFolder(deploy: string): Promise<string> {

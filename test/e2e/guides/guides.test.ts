@@ -12,7 +12,14 @@ import { Team, type TeamApplication } from './team.js'
 const SOURCE = 'cluster-aaaaaaaaaaa'
 const STANDBY = 'cluster-bbbbbbbbbbb'
 const COLD = 'cluster-ccccccccccc'
-const FIRST_PASSWORDS = { admin: 'TEST-officer-1', app: 'TEST-old-1', batch: 'TEST-old-2' }
+const FIRST_PASSWORDS = {
+  admin: 'TEST-officer-1',
+  app: 'TEST-old-1',
+  batch: 'TEST-old-2',
+  alice: 'TEST-alice-1',
+}
+const ALICE_ANSWERS = [[/alice|again/, 'TEST-alice-2']] as const
+const HSM1_TASK = 'Add a clone to a family on hsm1.medium'
 
 const signer = { secret: 'hsm/payments/app_crypto', keys: ['signing'] }
 const inUs: TeamApplication = { ...signer, region: US, clusterId: SOURCE }
@@ -35,11 +42,13 @@ const TASKS = [
   renameFamily,
   renameSecret,
   moveStates,
+  lockOutFormerAdmin,
   replaceLeakedAdminPassword,
   updateColdCluster,
   alternateAndReplaceLeakedPasswords,
   endAlternating,
   replaceColdCluster,
+  warmColdStandby,
   outliveLostRegion,
   stopUsingLockstep,
 ]
@@ -60,7 +69,21 @@ testWith(['aws', 'age'], 'applications work after every task of the two guides',
       throw new Error(`${task.name} has failed`, { cause })
     }
   }
-  expect([...team.unusedBlocks]).toEqual([])
+  expect([...team.unusedBlocks].filter(({ heading }) => heading !== HSM1_TASK)).toEqual([])
+})
+
+testWith('aws', 'a family on hsm1.medium gets a clone of the newer type', async () => {
+  await using team = await Team.open(describeFleet('hsm1.medium'))
+  await team.follow('Before you edit')
+  await team.run('init payments --yes')
+  await team.run('rotate:start --yes')
+  await team.follow(HSM1_TASK)
+  const region = 'us-west-2'
+  const clusterId = await team.createClone(SOURCE, region, 'cluster-ggggggggggg')
+  await team.run('rotate:start --yes')
+  await team.follow('Add a Region', { passwords: [[/admin|again/, FIRST_PASSWORDS.admin]] })
+  team.applications.add({ secret: signer.secret, keys: ['signing'], region, clusterId })
+  await expectReady(team)
 })
 
 async function moveStatesOutOfFiles(team: Team): Promise<void> {
@@ -141,13 +164,15 @@ async function replaceRunningCluster(team: Team): Promise<void> {
   const clusterId = await team.createClone(STANDBY, US, 'cluster-eeeeeeeeeee')
   await team.createKey(inUs)
   await team.follow('Replace a running cluster', { blocks: [0, 1, 2] })
+  await team.createKey(inUs)
+  await team.follow('Replace a running cluster', { blocks: [3] })
   const straggler = { ...inUs }
   inUs.clusterId = clusterId
   await expectReady(team)
 
   await team.createKey(straggler)
   await team.createKey(inUs)
-  await team.follow('Replace a running cluster', { blocks: [3, 4] })
+  await team.follow('Replace a running cluster', { blocks: [4, 5] })
   await team.deleteCluster(US, SOURCE)
   team.substitutions.set(SOURCE, clusterId)
 }
@@ -182,7 +207,15 @@ async function renameSecret(team: Team): Promise<void> {
 }
 
 function moveStates(team: Team): Promise<void> {
-  return expectSameHistory(team, () => team.follow('Move a state'))
+  return expectSameHistory(team, async () => {
+    // The reader must see an earlier rotation, since a check is ready even with an empty state.
+    expect(await team.follow('Move a state')).toContain('INC-1234')
+  })
+}
+
+async function lockOutFormerAdmin(team: Team): Promise<void> {
+  await team.follow('An admin leaves', { passwords: ALICE_ANSWERS })
+  expect(await findAcceptingHsms(team, 'CO:alice', FIRST_PASSWORDS.alice)).toEqual([])
 }
 
 async function replaceLeakedAdminPassword(team: Team): Promise<void> {
@@ -194,11 +227,13 @@ async function replaceLeakedAdminPassword(team: Team): Promise<void> {
 }
 
 async function updateColdCluster(team: Team): Promise<void> {
-  await team.follow('Cold clusters', { blocks: [0, 1, 2] })
+  await team.follow('Cold clusters', { blocks: [0, 1, 2, 3], passwords: ALICE_ANSWERS })
   await stopColdCluster(team)
   await team.fleet.fault('added', '--cluster', coldClusterId)
   expect(await findAcceptingHsms(team, 'CO:admin', FIRST_PASSWORDS.admin)).toEqual([])
   expect(await findAcceptingHsms(team, 'CU:app_crypto', FIRST_PASSWORDS.app)).toEqual([])
+  expect(await findAcceptingHsms(team, 'CO:alice', FIRST_PASSWORDS.alice)).toEqual([])
+  await expectStandbyToWork(team)
   await stopColdCluster(team)
   expect(await team.follow('Afterward')).toMatch(/admin.*INC-1234/)
 }
@@ -211,7 +246,7 @@ async function alternateAndReplaceLeakedPasswords(team: Team): Promise<void> {
   await expectReady(team)
 
   expect(await team.recordStops(() => team.follow("An alternating user's password"))).toEqual([])
-  await team.follow('Cold clusters', { blocks: [0, 2] })
+  await team.follow('Cold clusters', { blocks: [0, 3] })
   for (const { username, password } of [first, second])
     expect(await findAcceptingHsms(team, `CU:${username}`, password)).toEqual([])
   await stopColdCluster(team)
@@ -240,11 +275,21 @@ async function replaceColdCluster(team: Team): Promise<void> {
   await team.run('rotate:admin --yes')
   await team.run('rotate:start --yes')
   await team.run(`dr:failover --yes --lost ${US} --start ${AP}`)
-  const started = { ...inUs, region: AP, clusterId }
-  team.applications.add(started)
-  await team.expectApplicationsToWork()
-  team.applications.delete(started)
+  await expectStandbyToWork(team)
   await team.run('dr:failback --yes')
+  await stopColdCluster(team)
+}
+
+async function warmColdStandby(team: Team): Promise<void> {
+  const heading = 'Make a cold standby warm'
+  // The standby misses a password and a key.
+  await team.run('rotate:start --yes')
+  await createKeyEverywhere(team)
+  await team.follow('Create a clone', { blocks: [1], env: { REGION: AP, CLUSTER: coldClusterId } })
+  expect(await team.recordStops(() => team.follow(heading))).toEqual([AP])
+  await expectStandbyToWork(team)
+  await expectReady(team)
+  await team.revert(heading)
   await stopColdCluster(team)
 }
 
@@ -286,6 +331,14 @@ async function expectReady(team: Team): Promise<void> {
   await team.run('check')
 }
 
+/** Expects that an application would work on the cold cluster, which must have been started. */
+async function expectStandbyToWork(team: Team): Promise<void> {
+  const started = { ...inUs, region: AP, clusterId: coldClusterId }
+  team.applications.add(started)
+  await team.expectApplicationsToWork()
+  team.applications.delete(started)
+}
+
 async function expectSameHistory(team: Team, work: () => Promise<unknown>): Promise<void> {
   const readEntries = async () => JSON.parse(await team.run('history --json')).history
   const before = await readEntries()
@@ -301,7 +354,7 @@ async function createKeyEverywhere(team: Team): Promise<void> {
 
 async function stopColdCluster(team: Team): Promise<void> {
   for (const hsmId of await team.listHsms(coldClusterId))
-    await team.follow('Cold clusters', { blocks: [3], env: { HSM: hsmId } })
+    await team.follow('Cold clusters', { blocks: [4], env: { HSM: hsmId } })
 }
 
 async function findAcceptingHsms(team: Team, user: string, password: string): Promise<string[]> {
@@ -309,11 +362,12 @@ async function findAcceptingHsms(team: Team, user: string, password: string): Pr
   return hsms.filter(({ match }) => match).map(({ hsmId }) => hsmId)
 }
 
-function describeFleet(): object {
+function describeFleet(hsmType = 'hsm2m.medium'): object {
   const payments = {
     name: 'payments',
     users: [
       { type: 'CO', name: 'admin', password: FIRST_PASSWORDS.admin },
+      { type: 'CO', name: 'alice', password: FIRST_PASSWORDS.alice },
       { type: 'CU', name: 'app_crypto', password: FIRST_PASSWORDS.app },
       { type: 'CU', name: 'app_batch', password: FIRST_PASSWORDS.batch },
     ],
@@ -322,9 +376,9 @@ function describeFleet(): object {
       { label: 'reports', owner: 'app_batch' },
     ],
     clusters: [
-      { clusterId: SOURCE, region: US, hsms: 2 },
-      { clusterId: STANDBY, region: EU, hsms: 2, clonedFrom: SOURCE },
-      { clusterId: COLD, region: AP, hsms: 0, clonedFrom: SOURCE },
+      { clusterId: SOURCE, region: US, hsms: 2, hsmType },
+      { clusterId: STANDBY, region: EU, hsms: 2, hsmType, clonedFrom: SOURCE },
+      { clusterId: COLD, region: AP, hsms: 0, hsmType, clonedFrom: SOURCE },
     ],
   }
   const login = { username: 'app_crypto', password: FIRST_PASSWORDS.app }
