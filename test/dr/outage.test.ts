@@ -386,7 +386,7 @@ describe('a failback', () => {
     world.cloud.write(EU, STATE, 'damaged')
     const { code, remedy } = await errorOf(runFailback(world))
     expect(code).toBe('STATE_UNUSABLE')
-    expect(remedy?.instruction).toEqual(expect.stringContaining('restore'))
+    expect(remedy?.instruction).toMatch(/^Restore .* Only if .* rebuild/)
   })
 
   test.each([

@@ -129,8 +129,7 @@ export class FamilyStates {
       'STATE_UNUSABLE',
       new Message(`the ${family.settings.stateName} in ${region} is damaged`, damage),
       {
-        instruction:
-          "If you have failed over, restore its previous version, since it may be the only one that knows of that. Otherwise rebuild it from the other Regions' states:",
+        instruction: `Restore its previous version, as "The state is damaged" in docs/troubleshooting.md shows. It may be the only record of a failover, or of a cold cluster's admin password. Only if no good version is left, rebuild it from the other Regions' states:`,
         command: family.command(family.settings.repairedBy, { 'take-over': true }),
       },
     )
