@@ -6,7 +6,7 @@ import { sha256Hex } from '../core/sha256.js'
 import { Secret } from '../core/text/secret.js'
 import type { Assumption } from './assumption.js'
 import { EVERY_GROUP } from './assumption.js'
-import type { SecretTestbed } from './secret-testbed.js'
+import { newSecretName, type SecretTestbed } from './secret-testbed.js'
 
 const RACES = 5
 /** The commands that write to a family's state, if only to record a refused login. */
@@ -22,6 +22,8 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
     neededBy: GROUPS_WITH_STATE,
     isPrerequisite: true,
     async test(testbed) {
+      // This test runs first, so it also finds a permission that only the second Region lacks.
+      for (const scope of testbed.regions.slice(1)) await testbed.createIn(scope, newSecretName())
       const secret = await testbed.create()
       for (const next of [version(1, 'first'), version(2, 'second')]) {
         await secret.put(next)

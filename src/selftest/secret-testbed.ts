@@ -69,7 +69,7 @@ export class SecretTestbed implements Testbed {
 
   constructor(
     readonly aws: Aws,
-    private readonly regions: TestRegions,
+    readonly regions: TestRegions,
     readonly waiter: SecretsWaiter,
   ) {}
 
@@ -81,7 +81,7 @@ export class SecretTestbed implements Testbed {
     return secret
   }
 
-  /** Creates a secret for a rehearsal, and doesn't wait for it. Without `text`, it's empty. */
+  /** Creates a secret in any Region, and doesn't wait for it. Without `text`, it's empty. */
   async createIn(scope: AwsScope, name: string, text?: Secret): Promise<void> {
     await this.#create(new AwsSecret(this.aws, scope, name), { SecretString: text?.reveal() })
   }

@@ -129,7 +129,7 @@ test("a utility that lockstep doesn't understand ends the tests, and still gives
 test("a secret that can't be deleted is named, and no further one is created", async () => {
   const workspace = await openSelftestWorkspace('cmu')
   await workspace.sim.fault('action-denied', '--action', 'DeleteSecret')
-  const { exitCode, stdout } = await workspace.run(`${BOTH} --only read-lag`)
+  const { exitCode, stdout } = await workspace.run(`${SOURCE_ONLY} --only read-lag`)
   const leftovers = await listSecrets(workspace.sim)
   expect(exitCode).toBe(6)
   expect(leftovers).toHaveLength(1)
@@ -249,9 +249,12 @@ test('a person is asked for the manual steps, and after Ctrl-C is told how to un
   await expectReplay(parseReport(readReport()))
 })
 
-test("nobody is asked for a paid HSM if the run can't create secrets", async () => {
+test.each([
+  'us-east-1',
+  'eu-west-1',
+])('nobody is asked for a paid HSM if %s denies new secrets', async (region) => {
   const { sim, host } = await openSelftestWorkspace('cloudhsm-cli')
-  await sim.fault('action-denied', '--action', 'CreateSecret')
+  await sim.fault('action-denied', '--action', 'CreateSecret', '--region', region)
   using ask = jest
     .spyOn(TerminalIo.prototype, 'askYesNo')
     .mockResolvedValueOnce(true)

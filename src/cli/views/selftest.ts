@@ -152,7 +152,7 @@ export function renderSelftest(
       ...warnings(
         requiredHostConfig !== null && describeRequiredHostConfig(requiredHostConfig),
         leftoverUsers.length > 0 &&
-          `Another selftest has left ${formatList(leftoverUsers)} on the HSMs. Once it has ended, delete its users with AWS's utility.`,
+          `Another selftest has left ${formatList(leftoverUsers)} on the HSMs. Unless it's still running, delete its users with AWS's utility.`,
       ),
     ],
     killedSession !== null && describeKilledSession(killedSession),
