@@ -18,7 +18,13 @@ import { canLogIn } from '../../hsm/users/listed-users.js'
 import { storedHistory } from '../model/change-context.js'
 import { rulesOf } from '../model/change-rules.js'
 import type { MissingUserNote } from '../model/plan-note.js'
-import { canCopyUser, chooseRestoreSources, hasQuorum, type RestoreSource } from './lost-users.js'
+import {
+  canCopyUser,
+  chooseRestoreSources,
+  hadVerifiedUser,
+  hasQuorum,
+  type RestoreSource,
+} from './lost-users.js'
 import { expectedStages, type Plan, type RegionPlan, type TargetPlan } from './plan.js'
 
 /** Predicts which of the utility's commands `HsmWriter` will use in a Region. */
@@ -70,13 +76,17 @@ export function predictUserCreation(
   return wouldRepairCopy ? 'create-risking-keys' : 'create-without-keys'
 }
 
-/** Tells whether a rotation creates the second alternating user, which no cluster has yet. */
+/** Tells whether a rotation creates the second alternating user, which no cluster has ever had. */
 function beginsAlternating({ family, kind, regions }: Plan, user: HsmUserRef): boolean {
   const { alternate, users } = family.settings
   if (!alternate || rulesOf(kind).password !== 'new' || sameUser(user, users[0])) return false
-  return regions
-    .flatMap(({ listings }) => listings)
-    .every((listing) => !findUser(listing.users, user))
+  return regions.every(({ region, listings }) =>
+    listings.every(
+      (listing) =>
+        !findUser(listing.users, user) &&
+        !hadVerifiedUser(region.state.document, listing.target.clusterId, user),
+    ),
+  )
 }
 
 /**

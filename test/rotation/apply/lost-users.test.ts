@@ -239,10 +239,12 @@ test('a job leaves a lost user to a repair, which can still copy it', async () =
 })
 
 test.each([
-  ['every cluster', [US, EU], ['create', 'create']],
-  ['one cluster', [EU], ['create-without-keys']],
-])('a plan warns of the keys only if the second alternating user is lost: missing on %s', async (_, regions, planned) => {
+  ['is new', ['create', 'create'], 0, [US, EU]],
+  ['is lost on one cluster', ['create-without-keys'], 0, [EU]],
+  ['was used, and is lost everywhere', ['create-without-keys', 'create-without-keys'], 2, [US, EU]],
+])('if the second alternating user %s, the plan says %j', async (_, planned, rotations, lacking) => {
   const world = new World({ ...CMU, utility: 'cloudhsm-cli', alternate: true })
-  for (const region of regions) world.hsms.deleteUser(BATCH, region)
+  for (let count = 0; count < rotations; count++) await world.change('rotate')
+  for (const region of lacking) world.hsms.deleteUser(BATCH, region)
   expect(summarize(world, await world.change('rotate')).planned).toEqual(planned)
 })
