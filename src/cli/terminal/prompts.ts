@@ -127,9 +127,13 @@ async function runPrompt<T>(
 async function discardTypeahead(): Promise<void> {
   // Node has no tcflush, so we read the input. Only raw mode hands over a line that isn't finished.
   process.stdin.setRawMode(true).resume()
-  // The event loop is certain to poll for input only between the first of these and the second.
-  await setImmediate()
-  await setImmediate()
+  let bytesBefore: number
+  do {
+    bytesBefore = process.stdin.bytesRead
+    // The event loop is certain to poll for input only between the first of these and the second.
+    await setImmediate()
+    await setImmediate()
+  } while (process.stdin.bytesRead > bytesBefore)
   process.stdin.pause().setRawMode(false)
 }
 
