@@ -67,7 +67,7 @@ async function findRestorePoint(
     findings.note(
       'OLD_BACKUP',
       `${where} would lack the keys that were made since ${formatDay(backup.createdAt)}`,
-      'docs/disaster-recovery.md says how to keep a cold Region up to date.',
+      'See "Keep a cold Region up to date" in docs/disaster-recovery.md.',
     )
   }
   return backup ? { scope, cluster, backup } : null

@@ -106,7 +106,7 @@ export async function addFamily(
 /** Returns the error for a new family without `--user`, which would make the file invalid. */
 function missingUserError(name: string, { clusters }: ChosenClusters): LockstepError {
   return new LockstepError('USAGE', `the new family ${name} needs --user, so nothing was written`, {
-    instruction: 'Find the HSM user that your applications log in as:',
+    instruction: "Find your applications' user in this list, and run init again with --user:",
     // The file that --file names may not exist yet.
     command: new LockstepCommand('users list', { ...flagsForClones(clusters), file: false }),
   })

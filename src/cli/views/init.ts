@@ -34,7 +34,7 @@ export function renderAddedFamily(
     clusterTable(clusters),
     warnings(
       stopTogether &&
-        `A rotation would stop all Regions together. To change one at a time, set "secret" in ${path} to the secret that your applications read, or set "stages".`,
+        `A rotation would stop all Regions together. To change one at a time, set "secret" in ${path} to the secret that your applications read.`,
     ),
   )
 }

@@ -54,7 +54,7 @@ function describeNote(note: PlanNote): string | string[] {
     case 'finishes-admin-rotation':
       return 'This finishes an earlier run, with the passwords that it has generated.'
     case 'empty-admin-state':
-      return `${note.user} exists, but admin-state is empty in ${formatList(note.regions)}. That is normal in a new Region. If you have moved admin-state, copy the former state there first. Only that has the passwords of cold clusters and backups.`
+      return `${note.user} exists, but admin-state is empty in ${formatList(note.regions)}, which is normal in a new Region. If you have moved admin-state, first copy the former state there, since it alone has the passwords of cold clusters and backups.`
     case 'undoes-rotation': {
       const undone = `This undoes the rotation of ${formatMinute(note.at)}`
       return note.reason ? `${undone}, whose reason was: ${note.reason}` : `${undone}.`

@@ -40,7 +40,7 @@ const SENTENCES = {
   'admins-differ': "Replace both admins' passwords on every HSM:",
   'admins-from-backup': "Before you delete the started HSMs, update their admins' passwords:",
   'if-admin-state-moved':
-    "If you have moved admin-state, copy each Region's former state there, as docs/change-a-family.md shows.",
+    'If you have moved admin-state, copy each Region\'s former state there, as "Move a state" in docs/change-a-family.md shows.',
   'if-no-former-admin-state':
     "Only if there is no former state, as in a Region that you have added, replace both admins' passwords:",
 
