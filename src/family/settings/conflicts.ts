@@ -183,20 +183,17 @@ function findCollision(family: FamilySettings, index: ResourceIndex): Conflict |
   for (const ownUse of index.byFamily.get(family) ?? []) {
     const use = index.byResource.get(ownUse.resource)?.find((other) => collide(ownUse, other))
     // Of two keys in one family, the error points at the later use.
-    if (use?.family === family) return describeCollision(use, ownUse, null)
-    if (use) return describeCollision(ownUse, use, use.family)
+    if (use?.family === family) return describeCollision(use, ownUse)
+    if (use) return describeCollision(ownUse, use)
   }
   return null
 }
 
-function describeCollision(
-  ownUse: IndexedUse,
-  use: ResourceUse,
-  otherFamily: FamilySettings | null,
-): Conflict {
-  const sharers = otherFamily
-    ? `the families ${ownUse.family.name} (${ownUse.key}) and ${otherFamily.name} (${use.key})`
-    : `${ownUse.key} and ${use.key}`
+function describeCollision(ownUse: IndexedUse, use: IndexedUse): Conflict {
+  const sharers =
+    use.family !== ownUse.family
+      ? `the families ${ownUse.family.name} (${ownUse.key}) and ${use.family.name} (${use.key})`
+      : `${ownUse.key} and ${use.key}`
   const rule = ownUse.group && ownUse.key === use.key ? SHARING_RULE : ''
   return {
     key: ownUse.key,
