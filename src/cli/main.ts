@@ -1,4 +1,8 @@
 import { closeSync } from 'node:fs'
+import {
+  getDefaultAutoSelectFamilyAttemptTimeout,
+  setDefaultAutoSelectFamilyAttemptTimeout,
+} from 'node:net'
 import { setImmediate } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import { Config, Errors, type Interfaces, run, settings } from '@oclif/core'
@@ -10,11 +14,21 @@ import { formatForStream } from './render/lines.js'
 import { renderError, toErrorReport, unknownCommandError } from './views/errors.js'
 
 /**
+ * How long each address of a name gets to connect, before Node tries the next. Node's own 250 ms are
+ * less than a round trip to a distant Region. With a whole second, a few silent addresses would use
+ * up the five seconds that a call to STS may take.
+ */
+const CONNECT_ATTEMPT_MS = 750
+
+/**
  * Runs the CLI and then exits the process. Without the explicit exit, a connection that never
  * answers would keep the process alive.
  */
 export async function main(argv: string[]): Promise<never> {
   handleOutputErrors()
+  // This is set for the whole process, so that it also applies to proxies and sign-ins.
+  if (getDefaultAutoSelectFamilyAttemptTimeout() < CONNECT_ATTEMPT_MS)
+    setDefaultAutoSelectFamilyAttemptTimeout(CONNECT_ATTEMPT_MS)
   // Node's default handler prints the error's message and properties, which may contain a password.
   process.on('uncaughtException', (error) => {
     reportError(error, argv)
