@@ -26,6 +26,12 @@ import type { Retries } from './retries.js'
  */
 const LEASE_MS = 15 * 60_000
 const RENEW_AFTER_MS = 7 * 60_000
+/**
+ * Once a lease is this old, each renewal lasts `OLD_LEASE_EXTRA_MS` longer, and the next comes that
+ * much later. A run that waits overnight would otherwise use up the state's 100 versions of a day.
+ */
+const OLD_LEASE_AGE_MS = 2 * 60 * 60_000
+const OLD_LEASE_EXTRA_MS = 30 * 60_000
 /** How long a confirmation of a lease is trusted before the state must be read again. */
 const CONFIRMED_FOR_MS = 5_000
 /** How long clusters that are set at the same time can share one confirmation. */
@@ -177,7 +183,8 @@ class Lease {
   /** Whether a confirmation has shown a failover that came after the lease was taken. */
   hasNewOutage = false
   #knownOutage: Outage | null = null
-  #renewedAt = 0
+  #takenAt = 0
+  #renewalDueAt = 0
   #renewals: Promise<void> | undefined
   readonly #released = new AbortController()
   readonly #queue = pLimit(1)
@@ -190,8 +197,9 @@ class Lease {
   ) {}
 
   async take(attempt: number): Promise<void> {
-    this.#renewedAt = this.clock.now()
-    this.confirmedAt = this.#renewedAt
+    this.#takenAt = this.clock.now()
+    this.#renewalDueAt = this.#takenAt + RENEW_AFTER_MS
+    this.confirmedAt = this.#takenAt
     await this.state.update((draft) => {
       draft.inFlight = inFlightAfterAcquire(draft, this.clock.now(), this.responseTimeoutMs)
       draft.attempts = attempt
@@ -248,8 +256,9 @@ class Lease {
   async #readOrRenew(): Promise<void> {
     const startedAt = this.clock.now()
     if (this.#isRenewalDue()) {
-      await this.state.update((draft) => this.#extend(draft))
-      this.#renewedAt = startedAt
+      const extraMs = startedAt - this.#takenAt >= OLD_LEASE_AGE_MS ? OLD_LEASE_EXTRA_MS : 0
+      await this.state.update((draft) => this.#extend(draft, extraMs))
+      this.#renewalDueAt = startedAt + RENEW_AFTER_MS + extraMs
       this.#lookForOutage(this.state.document)
     } else {
       this.#lookForOutage(await this.state.confirmLease())
@@ -262,11 +271,11 @@ class Lease {
   }
 
   #isRenewalDue(): boolean {
-    return this.clock.now() - this.#renewedAt >= RENEW_AFTER_MS
+    return this.clock.now() >= this.#renewalDueAt
   }
 
-  #extend(draft: RegionState): void {
-    const until = this.clock.now() + LEASE_MS + this.responseTimeoutMs
+  #extend(draft: RegionState, extraMs = 0): void {
+    const until = this.clock.now() + LEASE_MS + extraMs + this.responseTimeoutMs
     draft.lease = {
       holder: new UntrustedText(this.holder),
       until: isoTime(until),
