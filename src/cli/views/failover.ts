@@ -8,7 +8,7 @@ import type { FailoverResult } from '../../dr/failover/failover-result.js'
 import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
 import type { Condition } from '../../family/regions/condition.js'
 import type { FailedResult } from '../../family/results/command-result.js'
-import { readinessOf } from '../../family/results/findings.js'
+import { isAboutKeys, readinessOf } from '../../family/results/findings.js'
 import { type Block, paragraphs, problem, warnings } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
@@ -128,9 +128,14 @@ export function verdictOnRemaining({
   region,
   condition,
   owesAfterChange,
+  findings,
 }: RemainingRegion): Verdict {
-  if (condition === 'works' && owesAfterChange)
-    return { tone: 'warning', text: `${region} works, but after-change hasn't succeeded there yet` }
+  const caveats = []
+  if (findings.some((finding) => finding.severity !== 'note' && isAboutKeys(finding)))
+    caveats.push('its applications may lack keys')
+  if (owesAfterChange) caveats.push("after-change hasn't succeeded there yet")
+  if (condition === 'works' && caveats.length > 0)
+    return { tone: 'warning', text: `${region} works, but ${caveats.join(', and ')}` }
   const { tone, text } = CONDITION_VERDICTS[condition]
   return { tone, text: `${region} ${text}` }
 }

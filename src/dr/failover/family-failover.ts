@@ -18,6 +18,7 @@ import type { FamilyContext } from '../../family/context/family.js'
 import { unfinishedKindIn } from '../../family/regions/status.js'
 import type { CommandResult, FailedResult } from '../../family/results/command-result.js'
 import { toCommandResult } from '../../family/results/command-result.js'
+import { type Finding, mergeFindings } from '../../family/results/findings.js'
 import type { ClusterSettings } from '../../family/settings/settings.js'
 import { includedRegions } from '../../family/settings/skip.js'
 import { storedReason, type UnfinishedChangeKind } from '../../family/state/document.js'
@@ -245,7 +246,8 @@ export class FamilyFailover {
     const { signal } = family.io
     const latest = this.checked.map(async (before) => {
       if (signal.aborted || !outdated.includes(before)) return before
-      const hasNewUser = this.#hasCreatedUserIn(before.name)
+      const repairFindings = this.#repairFindingsIn(before.name)
+      const hasNewUser = repairFindings.some(({ code }) => code === 'USER_CREATED')
       const stateError = this.writeErrors.get(before.name)
       const after = await checkRemainingRegion(family, before.name, {
         skip,
@@ -253,8 +255,11 @@ export class FamilyFailover {
         stateError,
       })
       if (signal.aborted) return before
-      if (request.start?.length && works(after) && !works(before))
-        request.onRegion?.(summarizeRegion(after), family.settings.name)
+      if (request.start?.length && works(after) && !works(before)) {
+        const summary = summarizeRegion(after)
+        const findings = [...repairFindings, ...summary.findings]
+        request.onRegion?.({ ...summary, findings }, family.settings.name)
+      }
       return { ...after, workedAt: after.workedAt && (before.workedAt ?? after.workedAt) }
     })
     this.checked = await settleAll(latest)
@@ -270,13 +275,12 @@ export class FamilyFailover {
   }
 
   /**
-   * Tells whether this failover has had to create the applications' user on one of a Region's
-   * clusters. A later command finds the user there, and doesn't know that it's new.
+   * Returns what this failover's repairs have found in a Region, such as a user that they had to
+   * create, or a key that they couldn't share. The Region's check doesn't show these, so a later
+   * failover doesn't know of them.
    */
-  #hasCreatedUserIn(name: RegionName): boolean {
-    return this.repairs.some(({ findings }) =>
-      findings.some(({ code, region }) => code === 'USER_CREATED' && region === name),
-    )
+  #repairFindingsIn(name: RegionName): Finding[] {
+    return mergeFindings(this.repairs).filter(({ region }) => region === name)
   }
 
   #isStarting({ name }: TimedRegionHealth): boolean {

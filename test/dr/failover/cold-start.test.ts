@@ -1,7 +1,8 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../../src/check/check-family.js'
+import type { Verdict } from '../../../src/cli/render/style.js'
 import { renderResults } from '../../../src/cli/views/command-result.js'
-import { failoverView } from '../../../src/cli/views/failover.js'
+import { failoverView, verdictOnRemaining } from '../../../src/cli/views/failover.js'
 import { renderPlans } from '../../../src/cli/views/plan.js'
 import type { Credential } from '../../../src/core/model/password.js'
 import { Secret } from '../../../src/core/text/secret.js'
@@ -354,6 +355,27 @@ describe('an alternating user that a failover has to create', () => {
       outcome: 'partial',
       regions: [{ works: false }],
     })
+  })
+
+  test.each([
+    [USER, 'done', { tone: 'ok', text: `${EU} works` }],
+    [
+      'custodian',
+      'partial',
+      { tone: 'warning', text: `${EU} works, but its applications may lack keys` },
+    ],
+  ])('is offered with a key of %s, and the early line warns only if that is missing', async (owner, outcome, line) => {
+    const world = await withOldBackup()
+    world.cloud.onHsmChanged = () => {
+      world.hsms.deleteUser(INACTIVE, B)
+      world.hsms.makeKey(B, 'master', { owner, sharedWith: owner === USER ? [] : [USER] })
+    }
+    const lines: Verdict[] = []
+    const failover = startFailover(world, {
+      onRegion: (region) => lines.push(verdictOnRemaining(region)),
+    })
+    expect(await failover.result()).toMatchObject({ outcome, regions: [{ works: true }] })
+    expect(lines.at(-1)).toEqual(line)
   })
 
   test('is reported on a warm standby, where it may have had keys of its own', async () => {
