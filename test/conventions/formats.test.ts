@@ -18,7 +18,7 @@ import { unchangedResult } from '../../src/family/results/command-result.js'
 import { STATE_FORMAT, stateSchema } from '../../src/family/state/document.js'
 import { rotateAdmins } from '../../src/rotation/rotate-admins.js'
 import { errorOf } from '../assertions/errors.js'
-import { stepText } from '../assertions/screens.js'
+import { commandsIn, stepText } from '../assertions/screens.js'
 import { projectPath } from '../harness/project.js'
 import { ADMIN_STATE, AP, EU, STATE, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
@@ -60,7 +60,7 @@ describe('a state', () => {
     const { code, remedy } = await errorOf(world.change(name, { takeOver: true }))
     expect(code).toBe('STATE_UNUSABLE')
     expect(stepText(remedy)).toContain('Upgrade')
-    expect(stepText(remedy)).toMatch(/put-secret-value .*'\{\}'/)
+    expect(commandsIn(remedy)).toEqual([])
     expect(stepText(remedy)).not.toContain('--take-over')
     expect(world.cloud.read(EU, STATE)).toBe(newer)
     expect(world.calls.hsmWrites).toEqual([])

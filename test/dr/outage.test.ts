@@ -386,7 +386,8 @@ describe('a failback', () => {
     world.cloud.write(EU, STATE, 'damaged')
     const { code, remedy } = await errorOf(runFailback(world))
     expect(code).toBe('STATE_UNUSABLE')
-    expect(remedy?.instruction).toMatch(/^Restore .* Only if .* rebuild/)
+    expect(remedy?.instruction).toMatch(/^Restore /)
+    expect(commandsIn(remedy)).toEqual([])
   })
 
   test.each([
@@ -580,12 +581,12 @@ describe('a failback', () => {
     expect(world.hsms.accept(USER, MANUAL_PASSWORD)).toBe(true)
   })
 
-  test("rebuilds a returning Region's damaged state with --take-over", async () => {
+  test("rebuilds a returning Region's damaged state with --take-over, but advises restoring it", async () => {
     const world = await failedOverWorld()
     world.cloud.write(US, STATE, 'damaged')
-    expect(commandsIn((await errorOf(runFailback(world))).remedy)).toEqual([
-      `${FAILBACK} --take-over`,
-    ])
+    const { remedy } = await errorOf(runFailback(world))
+    expect(remedy?.instruction).toMatch(/^Restore /)
+    expect(commandsIn(remedy)).toEqual([])
     expect((await runFailback(world, { takeOver: true })).outcome).toBe('done')
   })
 

@@ -134,18 +134,6 @@ async function planFailback(
     except: request.except,
     withoutKeys: request.keys === false,
   }
-  // The usual remedy is a repair, which would leave a lost Region out.
-  const [damage] = regions.flatMap(({ state }) => family.states.damageError(state) ?? [])
-  if (damage && !request.takeOver) {
-    const command = family.command('dr failback', {
-      skip: action.skip,
-      except: action.except,
-      'no-keys': action.withoutKeys,
-      'take-over': true,
-    })
-    const instruction = "Rebuild it from the other Regions' states:"
-    throw new LockstepError(damage.code, damage.text, { instruction, command })
-  }
   const rejoin = new FailbackRejoin(outage, returning, givenUp, request)
   const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, rejoin, action })
   const plan = await planChange(family, kind, { ...request, skip }, allRegions)

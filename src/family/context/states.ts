@@ -1,25 +1,22 @@
 import { join } from 'node:path'
 import { accountOf } from '../../aws/arn.js'
 import { type Aws, type AwsScope, fetchCallerOrUnknown } from '../../aws/aws.js'
-import { AwsSecret } from '../../aws/secret.js'
+import type { AwsSecret } from '../../aws/secret.js'
 import { getOrCreate } from '../../core/collections.js'
 import { hasCode, LockstepError, Message } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Clock } from '../../core/io/clock.js'
 import type { Io } from '../../core/io/io.js'
 import type { Cluster } from '../../core/model/cluster.js'
-import type { FamilyCommandName, FlagsOf, LockstepCommand } from '../../core/steps/command.js'
-import type { Step } from '../../core/steps/step.js'
 import type { Secret } from '../../core/text/secret.js'
 import { type ReadPasswordOptions, readSource } from '../settings/password-source.js'
 import type { FamilySettings } from '../settings/settings.js'
-import { STATE_KINDS } from '../settings/state-location.js'
 import type { StateBackend } from '../state/backend.js'
 import type { RegionState } from '../state/document.js'
 import { FileBackend } from '../state/file-backend.js'
 import { FileKey, requireNewStateKey } from '../state/file-key.js'
 import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
-import { NewerFormatError, StoredState } from '../state/stored-state.js'
+import { StoredState } from '../state/stored-state.js'
 
 /** The parts of a `FamilyContext` that its states need. */
 interface StateDependencies {
@@ -30,7 +27,6 @@ interface StateDependencies {
   scopeOf(region: RegionName): AwsScope
   secretNamed(name: string, scope: AwsScope): AwsSecret
   seenClusters(): readonly Cluster[]
-  command<Name extends FamilyCommandName>(name: Name, flags?: FlagsOf<Name>): LockstepCommand<Name>
 }
 
 /**
@@ -70,20 +66,13 @@ export class FamilyStates {
   /**
    * Reads a Region's state, even if it's damaged or foreign. This needn't wait for the clusters to
    * be listed. Once they are, check the state with `requireNotForeign` and `damageError`.
-   * @throws {NewerFormatError}
+   * @throws {LockstepError} `STATE_UNUSABLE` if the state is in a newer format
    */
   async readUnchecked(region: RegionName): Promise<StoredState> {
-    const { family } = this
     const backend = this.backendOf(region)
-    try {
-      const state = new StoredState(region, backend, family.clock, await backend.read())
-      this.#lastRead.set(region, state)
-      return state
-    } catch (error) {
-      throw error instanceof NewerFormatError
-        ? error.appendRemedy(remedyForForgery(family, region))
-        : error
-    }
+    const state = new StoredState(region, backend, this.family.clock, await backend.read())
+    this.#lastRead.set(region, state)
+    return state
   }
 
   /**
@@ -120,18 +109,16 @@ export class FamilyStates {
     )
   }
 
-  /** Returns the error for a damaged state, and null for a valid one. */
+  /**
+   * Returns the error for a damaged state, and null for a valid one. Its step has no command, since
+   * people paste those, and rebuilding the state is only the last resort.
+   */
   damageError({ region, damage }: StoredState): LockstepError | null {
     if (damage === null) return null
-
-    const { family } = this
     return new LockstepError(
       'STATE_UNUSABLE',
-      new Message(`the ${family.settings.stateName} in ${region} is damaged`, damage),
-      {
-        instruction: `Restore its previous version, as "The state is damaged" in docs/troubleshooting.md shows. It may be the only record of a failover, or of a cold cluster's admin password. Only if no good version is left, rebuild it from the other Regions' states:`,
-        command: family.command(family.settings.repairedBy, { 'take-over': true }),
-      },
+      new Message(`the ${this.family.settings.stateName} in ${region} is damaged`, damage),
+      `Restore its previous version, as "The state is damaged" in docs/troubleshooting.md shows. It may be the only record of a failover, or of a cold cluster's admin password.`,
     )
   }
 
@@ -234,21 +221,4 @@ function certificateIn(family: StateDependencies, region: RegionName): string | 
     (clones.find((cluster) => cluster.region === region) ?? clones[0])?.certificateFingerprint ??
     null
   )
-}
-
-/**
- * Returns the remedy for a state whose format number no release has. Anybody who can write the
- * secret can forge such a number. Returns null for a state that isn't a secret.
- */
-function remedyForForgery(family: StateDependencies, region: RegionName): string | Step | null {
-  const { state, stateName } = family.settings
-  if (!STATE_KINDS[state.kind].isAwsSecret) return null
-  if (stateName === 'admin-state')
-    return `This is the admin-state, ${state.value}. Don't empty it, since it may have the only copy of the admins' passwords. If no release has that format, "The state is damaged" in docs/troubleshooting.md says how to restore it.`
-  const secret = new AwsSecret(family.aws, family.scopeOf(region), state.value)
-  return {
-    instruction:
-      'If no release has that format, the number is forged. Then restore the version from before, as "The state is damaged" in docs/troubleshooting.md shows. Only if no good version is left, empty the state. That erases this Region\'s history, and loses any password that no other Region or secret has:',
-    command: secret.awsCommand('put-secret-value', { value: '{}' }),
-  }
 }

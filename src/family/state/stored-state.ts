@@ -22,9 +22,6 @@ export class LeaseLostError extends LockstepError {}
  */
 export class ConcurrentRunError extends LockstepError {}
 
-/** The error for a state that a later release has written, which must never be replaced. */
-export class NewerFormatError extends LockstepError {}
-
 /** One Region's state as this run last read or wrote it. The methods throw `LockstepError`. */
 export class StoredState {
   /** The parsed state. Empty if the stored one is damaged, which the first update then replaces. */
@@ -39,7 +36,7 @@ export class StoredState {
 
   /**
    * Parses a version that was read from `backend`.
-   * @throws {NewerFormatError}
+   * @throws {LockstepError} `STATE_UNUSABLE` if it has a newer format, which must never be replaced
    */
   constructor(
     readonly region: RegionName,
@@ -139,7 +136,7 @@ export class StoredState {
       `a newer lockstep has written the state in ${this.region}`,
       `It has format ${parsed.newerFormat}, and this host's lockstep ${VERSION} reads formats up to ${STATE_FORMAT}.`,
     )
-    throw new NewerFormatError(
+    throw new LockstepError(
       'STATE_UNUSABLE',
       message,
       "Upgrade lockstep on this host, or use a host that has the newer one. This doesn't affect your applications.",
