@@ -59,6 +59,24 @@ testWith(
   },
 )
 
+testWith(
+  PROGRAMS,
+  'the recipe for ECS stops no service that another controller deploys',
+  async () => {
+    await using fixture = await RecipeFixture.open(blockOf('ECS', 'yaml'))
+    const { tasks, called } = await addEcs(fixture)
+    for (const type of ['CODE_DEPLOY', 'EXTERNAL']) {
+      tasks['us-east-1'].controller = { type }
+      expect(await fixture.runHook('before-change')).toContain(`controller is ${type}`)
+    }
+    expect(called).toEqual(new Set(['ecs:DescribeServices']))
+
+    tasks['us-east-1'].controller = undefined
+    expect(await fixture.runHook('before-change')).toBeNull()
+    expect(await readCount('us-east-1')).toBe(0)
+  },
+)
+
 testWith(PROGRAMS, 'the recipe for ECS fails if its tasks never stop', async () => {
   await using fixture = await RecipeFixture.open(blockOf('ECS', 'yaml'))
   const { tasks } = await addEcs(fixture)
@@ -193,6 +211,7 @@ async function addEcs(fixture: RecipeFixture, counts = { 'us-east-1': 2, 'eu-wes
     for (const described of output.services ?? []) {
       // As in ECS, tasks that drain aren't counted.
       described.runningCount = described.desiredCount
+      described.deploymentController = tasks[region].controller
       described.deployments = [{ id: `ecs-svc/${deployments.primary}`, status: 'PRIMARY' }]
     }
     return output

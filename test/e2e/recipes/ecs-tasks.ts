@@ -16,6 +16,8 @@ export class EcsTasks {
   waitsThatGiveUp = 0
   /** Whether the circuit breaker rolls each new deployment back, so that the earlier tasks go on. */
   rollsBack = false
+  /** The service's `deploymentController`. ECS may leave it out if it's ECS's own. */
+  controller: { type: string } | undefined = { type: 'ECS' }
   /** The IDs of the deployment that was begun last, and of the one that has ended up as primary. */
   readonly deployments = { begun: 1, primary: 1 }
   #tasks: { taskArn: string; desiredStatus: string; lastStatus: string }[] = []

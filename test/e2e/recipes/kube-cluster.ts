@@ -1,5 +1,4 @@
 import { createInterface } from 'node:readline'
-import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseAllDocuments } from 'yaml'
 import { blockOf } from '../../docs/code-blocks.js'
@@ -18,7 +17,11 @@ const POD = {
 
 /** The parts of an object that the stand-ins for the controllers read. */
 interface WatchedObject {
-  metadata: { generation: number; resourceVersion: string }
+  metadata: {
+    generation: number
+    resourceVersion: string
+    managedFields: { manager: string; fieldsV1: object }[]
+  }
   spec: { replicas: number; template: object }
 }
 
@@ -39,7 +42,7 @@ export async function prepareCluster(api: KubeApi): Promise<void> {
 }
 
 /**
- * The application in one Region's cluster, with stand-ins for the controllers and for External
+ * The application in one Region's cluster, with stand-ins for the controllers, Flux and External
  * Secrets.
  */
 export class KubeCluster implements AsyncDisposable {
@@ -77,11 +80,7 @@ export class KubeCluster implements AsyncDisposable {
     await this.writePin(OLD_PIN)
     await api.call('POST', PODS, POD)
     // Scaling down doesn't delete a pod that has finished, as after an eviction.
-    for (const phase of ['Failed', 'Succeeded']) {
-      const name = phase.toLowerCase()
-      await api.call('POST', PODS, { ...POD, metadata: { ...POD.metadata, name } })
-      await api.call('PATCH', `${PODS}/${name}/status`, { status: { phase } })
-    }
+    for (const phase of ['Failed', 'Succeeded']) await this.setOtherPod(phase.toLowerCase(), phase)
     const created: WatchedObject = await api.call('POST', DEPLOYMENTS, {
       metadata: { name: 'signer' },
       spec: { replicas, selector: { matchLabels: POD.metadata.labels }, template: POD },
@@ -93,9 +92,10 @@ export class KubeCluster implements AsyncDisposable {
       if (deployment.metadata.generation <= observedGeneration) return
       observedGeneration = deployment.metadata.generation
       const isRestart = JSON.stringify(deployment.spec.template) !== JSON.stringify(spec.template)
-      if (deployment.spec.replicas === 0) await this.#stopPods()
+      if (deployment.spec.replicas === 0) this.wasDown = true
       else if (spec.replicas === 0) await this.#startPods()
-      else if (isRestart) await this.#rollPods()
+      else if (isRestart && !isRemovedByFlux(deployment, 'restartedAt')) await this.#rollPods()
+      if (isRemovedByFlux(deployment, 'lockstep-count')) await this.writeSavedCount(null)
       spec = deployment.spec
       await this.#reportRollout(deployment)
     })
@@ -128,6 +128,23 @@ export class KubeCluster implements AsyncDisposable {
   async scale(replicas: number): Promise<void> {
     if (replicas === 0) await this.api.call('DELETE', `${PODS}/signer`)
     await this.api.call('PATCH', `${DEPLOYMENTS}/signer`, { spec: { replicas } })
+  }
+
+  /**
+   * Lets time pass while a hook sleeps. Only then does the pod of a Deployment without replicas end,
+   * so a hook that doesn't wait for it leaves the application logged in.
+   */
+  async passTime(): Promise<void> {
+    if ((await this.readReplicas()) > 0) return
+    await this.fixture.signers[this.region].stop()
+    await this.api.call('DELETE', `${PODS}/signer`)
+  }
+
+  /** Adds a pod that has the application's label but isn't the Deployment's, or changes its phase. */
+  async setOtherPod(name: string, phase: string): Promise<void> {
+    if ((await this.api.call('GET', `${PODS}/${name}`)) === null)
+      await this.api.call('POST', PODS, { ...POD, metadata: { ...POD.metadata, name } })
+    await this.api.call('PATCH', `${PODS}/${name}/status`, { status: { phase } })
   }
 
   /** Pauses the Deployment's rollouts, as `kubectl rollout pause` does. */
@@ -165,13 +182,6 @@ export class KubeCluster implements AsyncDisposable {
       })
   }
 
-  async #stopPods(): Promise<void> {
-    this.wasDown = true
-    if (await this.api.call('GET', `${PODS}/signer`)) await this.#untilWaiting()
-    await this.fixture.signers[this.region].stop()
-    await this.api.call('DELETE', `${PODS}/signer`)
-  }
-
   async #startPods(): Promise<void> {
     await this.api.call('POST', PODS, POD)
     await this.fixture.restart(this.region)
@@ -201,16 +211,15 @@ export class KubeCluster implements AsyncDisposable {
     }
     await this.api.call('PATCH', `${DEPLOYMENTS}/signer/status`, { status })
   }
+}
 
-  /**
-   * Returns once kubectl watches a pod, so that it has one to wait for, as it would in a real
-   * cluster.
-   */
-  async #untilWaiting(): Promise<void> {
-    const watching = /^apiserver_longrunning_requests.*resource="pods",scope="resource".* [1-9]/m
-    while (this.#watches.length > 0) {
-      if (watching.test(await text(await this.api.open('GET', '/metrics')))) return
-      await sleep(100)
-    }
-  }
+/**
+ * Tells whether kubectl has set an annotation under one of its own field managers.
+ * Source: Flux's FAQ, "Why are kubectl edits rolled back by Flux?"
+ */
+function isRemovedByFlux({ metadata }: WatchedObject, annotation: string): boolean {
+  return metadata.managedFields.some(
+    ({ manager, fieldsV1 }) =>
+      manager.startsWith('kubectl') && JSON.stringify(fieldsV1).includes(annotation),
+  )
 }

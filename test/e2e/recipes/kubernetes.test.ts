@@ -12,7 +12,7 @@ import { OLD_PIN, REGIONS, RecipeFixture, type RecipeRegion, SECRET } from './fi
 import { KubeApi, USER_TOKEN } from './kube-api.js'
 import { KubeCluster, prepareCluster } from './kube-cluster.js'
 
-const PROGRAMS = ['aws', 'kubectl', 'kube-apiserver', 'etcd']
+const PROGRAMS = ['aws', 'kubectl', 'kube-apiserver', 'etcd', 'curl']
 const NO_DOWNTIME = 'Kubernetes without downtime'
 const WITH_SECRET = 'Kubernetes with a Secret'
 const [ROLE, BINDING] = parseAllDocuments(blockOf(NO_DOWNTIME, 'yaml', { index: 1 })).map(
@@ -142,6 +142,28 @@ testWith(
   },
 )
 
+testWith(
+  PROGRAMS,
+  "the recipe for a Secret waits for a Job's pod only until that completes",
+  async () => {
+    const withFewPolls = blockOf(WITH_SECRET, 'yaml').replace('{1..900}', '{1..3}')
+    await using fixture = await RecipeFixture.open(withFewPolls)
+    await using clusters = await deploy(fixture, parse(SECRET_RULES))
+    const cluster = clusters['us-east-1']
+    await cluster.setOtherPod('nightly', 'Running')
+    expect(await fixture.runHook('before-change')).toContain("haven't stopped: pod/nightly")
+
+    cluster.passTime = () => cluster.setOtherPod('nightly', 'Succeeded')
+    expect(await fixture.runHook('before-change')).toBeNull()
+  },
+)
+
+testWith(PROGRAMS, "the recipe for a Secret fails if it can't list the pods", async () => {
+  await using fixture = await RecipeFixture.open(blockOf(WITH_SECRET, 'yaml'))
+  await using _clusters = await deploy(fixture, parse(SECRET_RULES.replace('[list]', '[get]')))
+  expect(await fixture.runHook('before-change')).toContain('pods is forbidden')
+})
+
 testWith(PROGRAMS, 'the recipe for a Secret takes only digits from its annotation', async () => {
   await using fixture = await RecipeFixture.open(variationOf(WITH_SECRET, WITH_SECRET))
   await using clusters = await deploy(fixture, parse(COPY_RULES))
@@ -189,7 +211,6 @@ async function deploy(fixture: RecipeFixture, rules: object[]) {
   started ??= Promise.all(REGIONS.map((region) => startCluster(apis[region])))
   await started
   await addEks(fixture)
-  await fixture.addProgram('sleep', '')
   const clusters = {
     'us-east-1': new KubeCluster(apis['us-east-1'], fixture, 'us-east-1'),
     'eu-west-1': new KubeCluster(apis['eu-west-1'], fixture, 'eu-west-1'),
@@ -199,6 +220,11 @@ async function deploy(fixture: RecipeFixture, rules: object[]) {
   }
   for (const region of REGIONS)
     await clusters[region].deploy(REPLICAS[region], { ...ROLE, rules }, BINDING)
+  const url = await fixture.serve(async (request, response) => {
+    await clusters[request.url?.slice(1) as RecipeRegion].passTime()
+    response.end()
+  })
+  await fixture.addProgram('sleep', `curl --silent "${url}/$LOCKSTEP_REGION"`)
   return clusters
 }
 

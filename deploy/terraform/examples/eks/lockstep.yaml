@@ -39,5 +39,5 @@ families:
     #       if [ "$copy" = "$pin" ]; then exit 0; fi
     #     done
     #     echo "signer-hsm lacks the new login" >&2; exit 1'
-    #   kubectl rollout restart deployment/signer
+    #   kubectl rollout restart deployment/signer --field-manager flux-client-side-apply
     #   kubectl rollout status deployment/signer --timeout 30m
