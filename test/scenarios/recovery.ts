@@ -1,10 +1,10 @@
 import { LockstepError } from '../../src/core/errors/errors.js'
 import type { Credential } from '../../src/core/model/password.js'
-import { includesCredentials } from '../../src/family/secrets/credentials.js'
+import { credentialFor, includesCredentials } from '../../src/family/secrets/credentials.js'
 import { stepText } from '../assertions/screens.js'
-import { isHook } from '../world/calls.js'
+import { HSM_WRITES, isHook } from '../world/calls.js'
 import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, STATE, US, USER } from '../world/layout.js'
-import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS } from '../world/world.js'
+import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS, type World } from '../world/world.js'
 import { WRONG_ADMIN_PASSWORD } from './admin-checker.js'
 import { MAX_CREATE_LAG_MS } from './cold-start-checker.js'
 import type { Claims, CommandLine } from './commands.js'
@@ -329,9 +329,6 @@ export async function runOnce(
   const { world, layout, checker } = scenario
   await world.time.pass(MAX_READ_LAG_MS + 1)
   if (checker.violation !== null) return null
-  // Exception "no-hook": without `before-change`, a person must stop the applications.
-  if (layout.hooks !== true)
-    for (const region of world.settings.regions) world.applications.stop(region)
   synchronizeClusters(scenario)
   for (const { hsmId, clusterId } of checker.admins.findStranded()) {
     world.hsms.remove(hsmId)
@@ -341,8 +338,32 @@ export async function runOnce(
   const restored = world.settings.members
     .filter(({ region, clusterId }) => checker.admins.hasAdoptedWrongPassword(region, clusterId))
     .map(({ clusterId }) => clusterId)
-  const { end } = await scenario.start({ ...line, restored }).process.stopped()
+  const { process } = scenario.start({ ...line, restored })
+  if (layout.hooks !== true) stopApplicationsByHand(world, process.pid)
+  const { end } = await process.stopped()
   return end === null || 'error' in end ? null : end.value
+}
+
+/**
+ * Stops the applications that don't work or aren't on the published password. The others keep
+ * running, until this run is about to replace their password.
+ * Exception "no-hook": without `before-change`, a person must stop those applications.
+ */
+function stopApplicationsByHand(world: World, pid: number): void {
+  const { applications, calls } = world
+  for (const [region, inUse] of applications.running) {
+    if (!world.applicationsWork(region) || !includesCredentials(world.published(region), inUse))
+      applications.stop(region)
+
+    function stopIfReplaced(): void {
+      const next = world.credentialsOf(region, world.state(region)?.changing?.generation)
+      const ofSameUsers = next.filter(({ user }) => credentialFor([user], inUse))
+      // The person doesn't stop applications that this run has started.
+      if (applications.running.get(region) === inUse && !includesCredentials(inUse, ofSameUsers))
+        applications.stop(region)
+    }
+    for (const name of HSM_WRITES) calls.at({ pid, region, name }, stopIfReplaced, 'always')
+  }
 }
 
 /** Returns the command line that an error's remedy asks for, or null if there is nothing to try. */

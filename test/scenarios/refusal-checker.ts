@@ -10,7 +10,7 @@ interface Refusal {
   knownAt: number
   /** The run that has made it known, and so must know of it at once. */
   recordedBy?: number
-  /** Whether it was the single retry that a failover or failback is allowed. */
+  /** Whether it was the single retry that `#mayRetry` allows. */
   wasRetry?: boolean
 }
 
@@ -21,6 +21,8 @@ interface Refusal {
 export class RefusalChecker {
   /** The refused logins since the user was last set on those HSMs. */
   #refusals: Refusal[] = []
+  /** For each Region whose state says that it's stopped, the run that first wrote that. */
+  readonly #stoppedBy = new Map<string, number>()
 
   constructor(
     private readonly world: World,
@@ -32,6 +34,7 @@ export class RefusalChecker {
     if (call.outcome === 'login-refused') this.#onLoginRefused(call, run)
     if (call.outcome !== 'done') return
     if (call.name === 'setPassword') this.forget(call)
+    if (call.name === 'PutSecretValue' && call.secret === STATE) this.#noteStop(call)
     if (call.name === 'login') this.#onLoginAccepted(call, run)
     if (call.name === 'PutSecretValue' && (call.secret === STATE || call.secret === ADMIN_STATE))
       this.#markKnown(call.pid, (refused) => this.#isInState(refused))
@@ -90,18 +93,42 @@ export class RefusalChecker {
     const repeated = known.find(
       (earlier) => earlier.call.sentAt < call.sentAt && this.#isSameCredential(earlier.call, call),
     )
-    // One failover or failback may try a user's password again, before it would stop applications
-    // for it.
-    const mayRetry =
-      (run.command === 'failover' || run.command === 'failback') && !isAdminName(call.user)
     const wasRetried = this.#refusals.some(
       (earlier) => earlier.wasRetry && this.#isSameCredential(earlier.call, call),
     )
-    refusal.wasRetry = repeated !== undefined && mayRetry && !wasRetried
+    refusal.wasRetry = repeated !== undefined && this.#mayRetry(call, run) && !wasRetried
     if (repeated && !refusal.wasRetry)
       this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
     if (known.length + 1 >= this.world.hsms.fleet.lockoutLimit)
       this.fail(`lockstep's own logins have locked ${call.user} on ${call.hsmIds}`)
+  }
+
+  /**
+   * Tells whether a login may be a refused password's one retry. A failover or failback may make it
+   * before it would stop applications. Any other change must first have failed to write the published
+   * password, in a Region that an earlier run has left stopped.
+   */
+  #mayRetry(
+    { pid, region = '', clusterId = '', user = '', password }: Call,
+    run: StartedCommand,
+  ): boolean {
+    const { world } = this
+    if (isAdminName(user)) return false
+    if (run.command === 'failover' || run.command === 'failback') return true
+    const wasStopped = (this.#stoppedBy.get(region) ?? pid) !== pid
+    const isPublished = [
+      ...world.published(region),
+      ...world.credentialsOf(region, world.state(region)?.lastPublished),
+    ].some((credential) => password?.equals(credential.password))
+    const hasWriteFailed = world.calls
+      .matching({ name: 'setPassword', pid, clusterId, user })
+      .some((write) => write.outcome !== 'done' && write.password?.reveal() === password?.reveal())
+    return wasStopped && isPublished && hasWriteFailed
+  }
+
+  #noteStop({ region = '', pid }: Call): void {
+    if (!this.world.state(region)?.changing?.stopped) this.#stoppedBy.delete(region)
+    else if (!this.#stoppedBy.has(region)) this.#stoppedBy.set(region, pid)
   }
 
   #markKnown(pid: number, isKnown: (refused: Call) => boolean): void {

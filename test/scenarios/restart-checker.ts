@@ -264,9 +264,11 @@ export class RestartChecker {
     // If nothing is published, the run has tried the password that a person gave, if any.
     const records = Object.values(state.clusters).flatMap(({ users }) => Object.values(users))
     const hasRefusal = records.some(({ refused }) => refused.length > 0)
+    // An added user counts too, once its secret has a password.
+    const inUse = onePerIdentity(world.settings, [...published, ...world.published(region)])
     return {
       isStored: ids.some((id) => id === state.lastPublished),
-      worked: this.#hasAccepted(pid, region, published) && (published.length > 0 || !hasRefusal),
+      worked: this.#hasAccepted(pid, region, inUse) && (published.length > 0 || !hasRefusal),
       addedUsers,
       setsPublished: state.changing?.generation === fallback,
     }

@@ -31,6 +31,15 @@ test('the checker credits both of two failovers that write the same outage', asy
   expect(violation).toBeNull()
 })
 
+test.each([
+  [1200281, 'a failback meets a login on only some HSMs'],
+  [1300651, 'a failback meets that on a cluster of three'],
+  [1400281, 'a cold start with a quorum meets a login on only one HSM'],
+  [1301934, "a Region that refuses an added user can't be undone"],
+])('scenario %i keeps the promises, in which %s', async (seed) => {
+  expect((await playScenario(seed)).violation).toBeNull()
+})
+
 test('a seed gives the same scenario each time', async () => {
   for (const seed of TEST_ALL ? [1, 2, 3] : [1])
     expect(await playScenario(seed)).toEqual(await playScenario(seed))

@@ -105,8 +105,13 @@ export class LoginGuard {
   /**
    * Tries a password once on each target of a cluster, except where an earlier refusal forbids it.
    * Calling this again with the same cluster and credential returns the first result.
+   * @param options.retryOnce whether a refused password gets its one stored retry
    */
-  async tryPassword(cluster: GuardedCluster, credential: Credential): Promise<LoginResult> {
+  async tryPassword(
+    cluster: GuardedCluster,
+    credential: Credential,
+    { retryOnce = this.retry === 'stored-once' } = {},
+  ): Promise<LoginResult> {
     const { clusterId } = cluster
     const earlierTry = this.#results.find(
       (entry) =>
@@ -117,7 +122,7 @@ export class LoginGuard {
     const mayRetry =
       this.retry === true ||
       includesCredential(this.typedCredentials, credential) ||
-      (await this.#spendRetry(cluster, credential))
+      (retryOnce && (await this.#spendRetry(cluster, credential)))
     const targetsToTry = cluster.targets.filter(
       (target) => mayRetry || !hasRefused(cluster, credential, target),
     )
@@ -151,10 +156,10 @@ export class LoginGuard {
   }
 
   /**
-   * Uses up the one retry that a failover or failback has for a stored password that was refused.
-   * The login may have failed for a temporary reason, and in an outage no Region should be stopped
-   * for that. The retry is recorded in the state first, since repeating the command would otherwise
-   * lock the user.
+   * Uses up the one retry of a stored password that was refused. The login may have failed for a
+   * temporary reason, or a write may have mended the HSM since, and no Region should be down for
+   * that. The retry is recorded in the state first, since repeating the command would otherwise lock
+   * the user.
    *
    * The retry is used up even if it gets no answer. After that, a failover restarts the Region's
    * applications, unless a person adds `--retry`.
@@ -162,8 +167,7 @@ export class LoginGuard {
    */
   async #spendRetry(cluster: GuardedCluster, credential: Credential): Promise<boolean> {
     const { state } = cluster
-    if (this.retry !== 'stored-once' || !state || !isKnownCredential(state.document, credential))
-      return false
+    if (!state || !isKnownCredential(state.document, credential)) return false
     const refusal = findRefusal(state.document, cluster, credential)
     if (refusal === undefined || refusal.wasRetried) return false
     await state.update((draft) => {
@@ -242,8 +246,7 @@ export class LoginGuard {
   /** Logs a user in and leaves it logged in, or throws `LOGIN_REFUSED`. */
   async #requireLogin(session: HsmSession, { cluster, credential }: ClusterLogin): Promise<void> {
     const [target] = cluster.targets
-    // A password that was just set works, although the state keeps its refusal until the stage
-    // ends.
+    // A password that was just set works, even if its refusal couldn't be cleared from the state.
     const wasAccepted = this.#accepted
       .get(mapKeyOf(cluster, credential))
       ?.password.equals(credential.password)

@@ -175,7 +175,7 @@ export const familySchema = z.strictObject({
   'wait-for-logout': shortDuration
     .prefault('15s')
     .describe(
-      'How long to repeat a password change while the user is logged in, or if it fails for an unknown reason after `before-change`, up to `1h`.',
+      'How long to repeat a password change while the user is logged in, or if it fails on some HSMs or for an unknown reason after `before-change`, up to `1h`.',
     ),
   'response-timeout': shortDuration
     .refine((ms) => ms > 0, "can't be zero")

@@ -97,9 +97,7 @@ const refusingHsms = z.array(hsmId).optional()
 const refusalSchema = z.strictObject({
   password: secret,
   hsms: refusingHsms,
-  /**
-   * Present once a failover or failback has tried the password again, which is allowed only once.
-   */
+  /** Present once lockstep has tried the password again unasked, which is allowed only once. */
   wasRetried: z.literal(true).optional(),
 })
 

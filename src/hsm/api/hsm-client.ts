@@ -303,7 +303,10 @@ export type UtilityResult =
   | {
       readonly kind: 'failed'
       readonly text: string
-      /** Set if the message says that the write failed on only some of the target's HSMs. */
+      /**
+       * Set if the message says that the write failed on only some of the target's HSMs. With a
+       * quorum, the others have used up its approval.
+       */
       readonly isPartial?: true
       /** With a quorum, until when the write's approval can be reused, in milliseconds since 1970. */
       readonly approvedUntil?: number

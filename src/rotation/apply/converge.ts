@@ -47,6 +47,7 @@ import { finishRejoin } from './returning-regions.js'
 import { beginStage, initialProgress, isBeingChanged, type Run, type StageRun } from './run.js'
 import { clustersOf, reconnect, refreshClusters, setPasswords } from './set-passwords.js'
 import {
+  clearVerifiedRefusals,
   recordBegin,
   recordDecision,
   recordEnd,
@@ -276,6 +277,7 @@ async function stopAndSet(stage: StageRun): Promise<void> {
   await setInactiveUsers(stage)
   const failure = await catchExpected(setPasswords(stage))
   if (failure) await stopAndRetry(stage, failure)
+  await clearVerifiedRefusals(stage)
   await shareKeys(stage)
 }
 

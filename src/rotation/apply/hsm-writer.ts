@@ -1,5 +1,12 @@
 import { getOrCreate } from '../../core/collections.js'
-import { hasCode, LockstepError, Message, Quotation, settleAll } from '../../core/errors/errors.js'
+import {
+  catchExpected,
+  hasCode,
+  LockstepError,
+  Message,
+  Quotation,
+  settleAll,
+} from '../../core/errors/errors.js'
 import type { ClusterId, HsmId, RegionName } from '../../core/ids.js'
 import { waitFor } from '../../core/io/wait.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
@@ -19,7 +26,6 @@ import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import {
   type HsmSession,
   isRefusedAsLoggedIn,
-  isUnexplainedFailure,
   readListings,
   type TokenKey,
   type UtilityResult,
@@ -31,7 +37,7 @@ import { canSyncUser } from '../../hsm/users/copy-rules.js'
 import { lacksUser, requireRotatable } from '../../hsm/users/listed-users.js'
 import { isMissingOnCluster, type SyncSource } from '../plan/lost-users.js'
 import type { CreatedUsers } from './created-users.js'
-import type { RegionGoal } from './goal.js'
+import { type RegionGoal, wasStopped } from './goal.js'
 import type { Leases } from './leases.js'
 import type { Retries } from './retries.js'
 
@@ -66,8 +72,8 @@ export class HsmWriter {
   #mayCopy = true
   #isForUndo = false
   /**
-   * When the stage stops repeating writes that fail in unknown words, in milliseconds since 1970.
-   * The first such failure sets it. The writers of the stage's undo share this object.
+   * When `#repeatOrThrow` stops repeating the stage's writes, in milliseconds since 1970.
+   * Its first wait sets it. The writers of the stage's undo share this object.
    */
   #logoutWait: { endsAt?: number } = {}
 
@@ -119,7 +125,7 @@ export class HsmWriter {
     this.#mayCopy = false
   }
 
-  /** Gives a new stage the whole of `wait-for-logout` for writes that fail in unknown words. */
+  /** Gives a new stage the whole of `wait-for-logout` for writes that fail without a known reason. */
   resetLogoutWait(): void {
     this.#logoutWait = {}
   }
@@ -335,6 +341,7 @@ export class HsmWriter {
   /** Sets a password, and returns only if the target has then accepted a login with it. */
   protected async changePassword(write: Write): Promise<void> {
     let failure = await this.#setOrCreate(write)
+    if (failure) await this.#retryPublished(write)
     // The target may have the password although the write failed: an application that is logged in
     // blocks even a write that would change nothing.
     if (
@@ -352,7 +359,7 @@ export class HsmWriter {
         pollMs: LOGOUT_POLL_MS,
         isOver: async () => {
           failure = await this.#setOrCreate(write)
-          return !isRefusedAsLoggedIn(failure)
+          return !mayBeLoggedIn(failure)
         },
       })
       if (failure) throw writeError(this.family, write, failure)
@@ -362,9 +369,23 @@ export class HsmWriter {
   }
 
   /**
-   * Repeats a password change that has failed in unknown words after `before-change`, in case the
-   * HSM still has a session of an application that was stopped. That is only a guess, and the
-   * applications are down meanwhile. So a stage waits only once, and asks no approver again.
+   * Gives a refused password its one retry, if it's the published one in a Region that an earlier run
+   * has left stopped. That run may have set it, and applications that have logged in since would block
+   * every write. An accepted login clears the refusal.
+   */
+  async #retryPublished({ cluster, target, credential }: Write): Promise<void> {
+    const goal = this.goalOf(cluster)
+    if (!wasStopped(goal) || !includesCredential(goal.published, credential)) return
+    if (!hasRefused(cluster, credential, target)) return
+    // An error must not end the stage, since a repetition of the write may still succeed.
+    await catchExpected(this.guard.tryPassword(cluster, credential, { retryOnce: true }))
+  }
+
+  /**
+   * Repeats a password change that has failed in unknown words or on only some HSMs after
+   * `before-change`, in case an HSM still has a session of an application that was stopped. That is
+   * only a guess, and the applications are down meanwhile. So a stage waits only once, and asks the
+   * approvers again only if a partial write may have used up their approval.
    * @throws {LockstepError} unless a repetition succeeds, and at once for any other failure
    */
   async #repeatOrThrow(write: Write, firstFailure: WriteFailure): Promise<void> {
@@ -373,11 +394,11 @@ export class HsmWriter {
     const { settings, clock } = this.family
     const isAfterBeforeChange =
       user.type === 'CU' && settings.hooks['before-change'] && isStopped(this.goalOf(cluster))
-    const mayBeLoggedIn =
+    const isRepeatable =
       isAfterBeforeChange &&
-      isUnexplainedFailure(firstFailure) &&
+      firstFailure.kind === 'failed' &&
       !lacksUser(await session.listUsers(target), user)
-    if (!mayBeLoggedIn) throw writeError(this.family, write, firstFailure)
+    if (!isRepeatable) throw writeError(this.family, write, firstFailure)
 
     this.#logoutWait.endsAt ??= clock.now() + settings.waitForLogoutMs
     const endsAt = Math.min(this.#logoutWait.endsAt, firstFailure.approvedUntil ?? Infinity)
@@ -390,9 +411,13 @@ export class HsmWriter {
         failure = await this.#send(write, [target.region], (options) =>
           session.setPassword(target, user, password, { ...options, reusesApproval: true }),
         )
-        return !isUnexplainedFailure(failure) && !isRefusedAsLoggedIn(failure)
+        return !mayBeLoggedIn(failure)
       },
     })
+    // Unknown words can hide a partial write, which has used up the approval. A Region that was
+    // refusing its password has no undo, so ask for one more approval before leaving it stopped.
+    if (failure && firstFailure.approvedUntil && this.goalOf(cluster).wasRefusing)
+      failure = await this.#sendPassword(write, 'setPassword')
     if (failure) throw writeError(this.family, write, failure, firstFailure)
   }
 
@@ -589,6 +614,14 @@ export class HsmWriter {
     if (goal === undefined) throw new Error(`${cluster.region} isn't part of this change`)
     return goal
   }
+}
+
+/**
+ * Tells whether a login may have blocked a write. If only some HSMs still have the login, CloudHSM CLI
+ * may just count them, without giving a reason.
+ */
+function mayBeLoggedIn(failure: WriteFailure | null): boolean {
+  return isRefusedAsLoggedIn(failure) || failure?.kind === 'failed'
 }
 
 /**

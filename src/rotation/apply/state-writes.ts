@@ -2,12 +2,13 @@
 // and refused logins write there too.) Each write uses up a version of the state's secret, and AWS
 // allows about 100 versions a day.
 
-import { type LockstepError, settleAll } from '../../core/errors/errors.js'
+import { catchExpected, type LockstepError, settleAll } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import { canonicalUser } from '../../core/model/hsm-user.js'
 import { UntrustedText } from '../../core/text/printable.js'
+import { hasRefused } from '../../family/logins/login.js'
 import { historyOf } from '../../family/regions/region.js'
 import { isUpToDate } from '../../family/regions/status.js'
 import { credentialsOf } from '../../family/secrets/credentials.js'
@@ -80,6 +81,26 @@ export function recordInactive(
       refused: [],
     })
   })
+}
+
+/**
+ * Clears the refusals of the applications' passwords that a stage has just verified. If the run is
+ * killed once applications have logged in, the next run can't write those passwords, so it must be
+ * allowed to try them. A failure is ignored, since it must not keep applications stopped.
+ */
+export async function clearVerifiedRefusals({ kind, goals, writer }: StageRun): Promise<void> {
+  if (!affectsApplications(kind)) return
+  async function clearIn({ region, clusters, credentials }: RegionGoal): Promise<void> {
+    const outdated = clusters
+      .filter(({ targets }) => writer.verifiedAt(targets) !== null)
+      .filter((cluster) => credentials.some((credential) => hasRefused(cluster, credential)))
+    if (outdated.length === 0) return
+    await region.state.update((draft) => {
+      for (const { clusterId } of outdated)
+        for (const credential of credentials) forgetRefusal(draft, clusterId, credential)
+    })
+  }
+  await catchExpected(settleAll(goals.map(clearIn)))
 }
 
 /**

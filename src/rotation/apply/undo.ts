@@ -28,7 +28,7 @@ import { wasStopped } from './goal.js'
 import { SHORT_RETRY_LIMIT_MS } from './retries.js'
 import { beginStage, mayHaveSentWrite, type StageRun } from './run.js'
 import { listActiveClusters, reconnect, setPasswords } from './set-passwords.js'
-import { recordBegin, recordEnd } from './state-writes.js'
+import { clearVerifiedRefusals, recordBegin, recordEnd } from './state-writes.js'
 import { awaitInFlightWrites } from './waits.js'
 
 /**
@@ -202,6 +202,7 @@ async function undo(failedStage: StageRun, goal: RegionGoal): Promise<void> {
         isRetryable: (error) => error instanceof HsmFailure && error.kind === 'unreachable',
       },
     )
+    await clearVerifiedRefusals(stage)
   }
 
   // If nothing was written, don't even read secrets that had this password when the run began.

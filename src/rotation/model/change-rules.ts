@@ -39,7 +39,7 @@ interface ChangeRules {
    * earlier switch may have failed to share them, and the state doesn't remember that.
    */
   readonly alwaysSharesKeys: boolean
-  /** Whether a stored password that was refused gets one more try, even without `--retry`. */
+  /** Whether a stored password that was refused gets its one retry before any Region is stopped. */
   readonly retriesRefusedPasswordOnce: boolean
 }
 

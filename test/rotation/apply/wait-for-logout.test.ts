@@ -162,12 +162,64 @@ describe.each([
   })
 })
 
-test("a change that CloudHSM CLI reports as partial isn't repeated", async () => {
+describe('a change that fails on only some HSMs', () => {
   const switches = { errorTexts: 'known', cliPartialFailure: 'count' } as const
-  const world = new World(layoutWith(0, { switches }))
-  world.calls.at(WRITE, 'partial')
-  expect((await world.change('rotate')).undone).toEqual([US])
-  expect(waitsOf(world)).toEqual([])
+
+  /** Ends the applications' login on one of the source's two HSMs after so long. */
+  function logOutAfter(world: World, index: 0 | 1, ms: number): void {
+    world.time.after(ms, () => world.hsms.in(A)[index]?.hsm.conditions.applicationSessions.clear())
+  }
+
+  test.each<[string, Layout]>([
+    ['without a quorum', {}],
+    ['with new approvals', { quorum: 2 }],
+    [
+      'with a new approval even in unknown words',
+      { quorum: 2, switches: { errorTexts: 'nonsense' } },
+    ],
+  ])('is repeated after before-change, %s, so that a repair mends a stale HSM', async (_, layout) => {
+    const world = await rotatedWorld(layoutWith(8_000, { switches, ...layout }))
+    world.hsms.setPassword(USER, FIRST_PASSWORD, world.hsms.in(A)[1]?.hsmId)
+    world.applications.start(US, world.published(US))
+    expect((await world.change('repair')).outcome).toBe('done')
+    expect(world.applicationsWork(US)).toBe(true)
+    expect(waitsOf(world)).toHaveLength(1)
+  })
+
+  test('is undone after one wait if an HSM keeps failing', async () => {
+    const world = new World(layoutWith(0, { switches }))
+    world.calls.at(WRITE, 'partial', 'always')
+    expect((await world.change('rotate')).undone).toEqual([US])
+    expect(world.applicationsWork(US)).toBe(true)
+    expect(waitsOf(world)).toHaveLength(1)
+  })
+
+  test('begins no wait without before-change, during which the password would be split', async () => {
+    const world = new World(layoutWith(0, { hooks: false, switches }))
+    world.calls.at(WRITE, 'partial')
+    expect((await world.change('rotate')).undone).toEqual([US])
+    expect(waitsOf(world)).toEqual([])
+  })
+
+  test("doesn't end a wait for a logout, and neither does a failure in unknown words", async () => {
+    const world = new World(layoutWith(0, { hooks: false, switches }))
+    world.applications.start(US, world.published(US))
+    world.calls.at(WRITE, 'deny', 2)
+    logOutAfter(world, 0, 20_000)
+    logOutAfter(world, 1, 40_000)
+    expect((await world.change('rotate')).outcome).toBe('done')
+    expect(world.acceptsPublished(US)).toBe(true)
+  })
+
+  test('begins no second wait if it ends a wait for a logout', async () => {
+    const world = new World(layoutWith(0, { switches }))
+    world.applications.startStray(A, world.published(US))
+    logOutAfter(world, 0, WAIT_MS - 15_000)
+    const run = world.startChange('rotate')
+    await world.time.pass(WAIT_MS + 10_000)
+    expect(run.end).toMatchObject({ value: { undone: [US] } })
+    expect(world.applicationsWork(US)).toBe(true)
+  })
 })
 
 test("an alternating rotation runs no before-change, and so doesn't repeat a failure", async () => {
