@@ -160,7 +160,7 @@ function isNewToFamily(
   regions: Region[],
   credential: Credential,
 ): boolean {
-  if (regions.length === 0 || settings.repairedBy !== 'repair') return false
+  if (regions.length === 0 || settings.stateName === 'admin-state') return false
   const history = historyOf(regions)
   if (hasPasswordFor(history, credential.user)) return !isKnownCredential(history, credential)
   return !includesCredential(publishedAnywhere(settings, regions), credential)

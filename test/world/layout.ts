@@ -159,7 +159,6 @@ export function settingsOf(layout: Layout): FamilySettings {
     state: { kind: 'secretsmanager', value: STATE },
     stateName: 'state',
     publishesTo: 'secret',
-    repairedBy: 'repair',
     stateKey: { kind: 'prompt', value: '' },
     secret: layout.secrets === 'none' ? undefined : secret,
     hooks: {

@@ -38,7 +38,6 @@ export function resolveSettings(name: string, entry: FamilyEntry, file: string):
     state: parseStateLocation(entry.state, folder),
     stateName: 'state',
     publishesTo: 'secret',
-    repairedBy: 'repair',
     secondAdmin: entry['second-admin'],
     adminState: entry['admin-state'] ? parseStateLocation(entry['admin-state'], folder) : undefined,
     stateKey: toSource(entry['state-key'], context),

@@ -62,8 +62,6 @@ export interface FamilySettings extends Installation {
   readonly stateName: 'state' | 'admin-state'
   /** The key of lockstep.yaml that names the secrets to which a new password is published. */
   readonly publishesTo: 'secret' | 'admin-password'
-  /** The command that sets the users' stored passwords again. */
-  readonly repairedBy: 'repair' | 'rotate admin'
   /**
    * The admin who sets the first admin's password. Set together with `adminState`, or not at all.
    * If set, all clusters have the same `admin`.
@@ -110,7 +108,6 @@ export function settingsOfAdmins(settings: FamilySettings): FamilySettings | nul
     state: adminState,
     stateName: 'admin-state',
     publishesTo: 'admin-password',
-    repairedBy: 'rotate admin',
     alternate: false,
     secret: undefined,
     hooks: { 'before-change': undefined, 'after-change': undefined },
