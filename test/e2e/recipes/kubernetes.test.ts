@@ -158,10 +158,25 @@ testWith(
   },
 )
 
-testWith(PROGRAMS, "the recipe for a Secret fails if it can't list the pods", async () => {
+testWith(
+  PROGRAMS,
+  'the recipe for a Secret stops nothing if it may not list the pods',
+  async () => {
+    await using fixture = await RecipeFixture.open(blockOf(WITH_SECRET, 'yaml'))
+    await using clusters = await deploy(fixture, parse(SECRET_RULES.replace('[list]', '[get]')))
+    expect(await fixture.runHook('before-change')).toContain('pods is forbidden')
+    expect(await clusters['us-east-1'].readReplicas()).toBe(REPLICAS['us-east-1'])
+  },
+)
+
+testWith(PROGRAMS, 'the recipe for a Secret keeps waiting after a poll has failed', async () => {
   await using fixture = await RecipeFixture.open(blockOf(WITH_SECRET, 'yaml'))
-  await using _clusters = await deploy(fixture, parse(SECRET_RULES.replace('[list]', '[get]')))
-  expect(await fixture.runHook('before-change')).toContain('pods is forbidden')
+  await using _clusters = await deploy(fixture, parse(SECRET_RULES))
+  const failAfterScale =
+    'if [ -e scaled ]; then rm scaled; exit 1; fi; [ "$1" != scale ] || touch scaled; real "$@"'
+  await fixture.addProgram('kubectl', failAfterScale)
+  expect(await fixture.runHook('before-change')).toBeNull()
+  expect(fixture.signers['us-east-1'].isLoggedIn).toBe(false)
 })
 
 testWith(PROGRAMS, 'the recipe for a Secret takes only digits from its annotation', async () => {
