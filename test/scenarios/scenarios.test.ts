@@ -32,11 +32,8 @@ test('the checker credits both of two failovers that write the same outage', asy
 })
 
 test.each([
-  [1200281, 'a failback meets a login on only some HSMs'],
-  [1300651, 'a failback meets that on a cluster of three'],
-  [1400281, 'a cold start with a quorum meets a login on only one HSM'],
-  [1301934, "a Region that refuses an added user can't be undone"],
-])('scenario %i keeps the promises, in which %s', async (seed) => {
+  1200281, 1300651, 1301934, 1400281, 2100351,
+])('scenario %i, which once failed, keeps the promises', async (seed) => {
   expect((await playScenario(seed)).violation).toBeNull()
 })
 

@@ -26,6 +26,7 @@ import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import {
   type HsmSession,
   isRefusedAsLoggedIn,
+  isUnexplainedFailure,
   readListings,
   type TokenKey,
   type UtilityResult,
@@ -358,7 +359,9 @@ export class HsmWriter {
         limitMs: this.family.settings.waitForLogoutMs,
         pollMs: LOGOUT_POLL_MS,
         isOver: async () => {
-          failure = await this.#setOrCreate(write)
+          failure = isUnexplainedFailure(failure)
+            ? await this.#resendPassword(write)
+            : await this.#setOrCreate(write)
           return !mayBeLoggedIn(failure)
         },
       })
@@ -390,7 +393,7 @@ export class HsmWriter {
    */
   async #repeatOrThrow(write: Write, firstFailure: WriteFailure): Promise<void> {
     const { session, cluster, target, credential } = write
-    const { user, password } = credential
+    const { user } = credential
     const { settings, clock } = this.family
     const isAfterBeforeChange =
       user.type === 'CU' && settings.hooks['before-change'] && isStopped(this.goalOf(cluster))
@@ -408,15 +411,14 @@ export class HsmWriter {
       limitMs: endsAt - clock.now(),
       pollMs: LOGOUT_POLL_MS,
       isOver: async () => {
-        failure = await this.#send(write, [target.region], (options) =>
-          session.setPassword(target, user, password, { ...options, reusesApproval: true }),
-        )
+        failure = await this.#resendPassword(write)
         return !mayBeLoggedIn(failure)
       },
     })
     // Unknown words can hide a partial write, which has used up the approval. A Region that was
     // refusing its password has no undo, so ask for one more approval before leaving it stopped.
-    if (failure && firstFailure.approvedUntil && this.goalOf(cluster).wasRefusing)
+    const hasReusedApproval = firstFailure.approvedUntil !== undefined
+    if (failure && hasReusedApproval && this.goalOf(cluster).wasRefusing)
       failure = await this.#sendPassword(write, 'setPassword')
     if (failure) throw writeError(this.family, write, failure, firstFailure)
   }
@@ -482,6 +484,17 @@ export class HsmWriter {
     const { session, target, credential } = write
     return this.#send(write, [target.region], (options) =>
       session[command](target, credential.user, credential.password, options),
+    )
+  }
+
+  /** Repeats a password change. If that fails too, the approvers aren't asked to sign another. */
+  #resendPassword(write: Write): Promise<WriteFailure | null> {
+    const { session, target, credential } = write
+    return this.#send(write, [target.region], (options) =>
+      session.setPassword(target, credential.user, credential.password, {
+        ...options,
+        reusesApproval: true,
+      }),
     )
   }
 

@@ -39,6 +39,7 @@ test('a lease lasts longer only after two hours, and is always renewed well befo
   }
   expect(Math.max(...minutesLeft.slice(0, 120))).toBe(15)
   expect(Math.max(...minutesLeft)).toBe(45)
+  // A lease of 15 minutes, plus one for the response timeout, is renewed after 7.
   expect(Math.min(...minutesLeft)).toBe(9)
   await expect(world.change('repair')).rejects.toMatchObject({ code: 'IN_USE' })
 })

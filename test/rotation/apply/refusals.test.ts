@@ -106,13 +106,11 @@ describe.each(UTILITIES)('with %s', (utility) => {
 
   test('without a refusal, no write of the state delays the restart', async () => {
     const world = await rotatedWorld({ utility, clusters: TWO_BY_TWO, hooks: true })
-    const counts: number[] = []
-    for (const name of ['before-change', 'after-change'])
-      world.calls.at({ name, region: EU }, () =>
-        counts.push(world.calls.matching(STATE_WRITE).length),
-      )
     await world.change('repair', { restart: true })
-    expect(counts).toEqual([counts[0], counts[0]])
+    const names = world.calls.matching({ region: EU }).map(({ name }) => name)
+    expect(world.hooks).toContain(`before-change ${EU}`)
+    const whileStopped = names.slice(names.indexOf('before-change'), names.indexOf('after-change'))
+    expect(whileStopped).not.toContain('PutSecretValue')
   })
 
   test.each([
@@ -135,6 +133,28 @@ describe.each(UTILITIES)('with %s', (utility) => {
 
     mendByHand(world)
     expect((await failOverFromSource(world, { retry: true })).outcome).toBe('done')
+  })
+
+  test('the run that stops the Region leaves the retry to a later one', async () => {
+    const world = await withStaleStandby()
+    await world.run((family) => checkFamily(family, {}))
+    world.calls.at(WRITE, 'deny', 'always')
+    expect((await world.change('repair')).error?.code).toBe('WRITE_FAILED')
+    expect(failedLogins(world)).toEqual([1, 1])
+  })
+
+  test("a refused password that isn't published gets no retry", async () => {
+    const world = await afterBlockedRepair()
+    world.applications.stopStrays()
+    // The new password is refused right after its write, and the undo fails.
+    world.calls.at({ name: 'login', user: USER, region: EU }, () => {
+      world.hsms.setPassword(USER, FIRST_PASSWORD, EU)
+      world.calls.at(WRITE, 'deny', 'always')
+    })
+    expect((await world.change('rotate', { takeOver: true })).error?.code).toBe('LOGIN_REFUSED')
+    const before = failedLogins(world)
+    expect((await world.change('resume')).error?.code).toBe('WRITE_FAILED')
+    expect(failedLogins(world)).toEqual(before)
   })
 
   test("a retry that can't be recorded isn't made, and the write is still repeated", async () => {

@@ -186,6 +186,13 @@ describe('a change that fails on only some HSMs', () => {
     expect(waitsOf(world)).toHaveLength(1)
   })
 
+  test('gets a new approval, since the other HSMs have used up the first', async () => {
+    const world = new World(layoutWith(0, { quorum: 2, switches }))
+    world.calls.at(WRITE, 'partial')
+    expect((await world.change('rotate')).outcome).toBe('done')
+    expect(world.calls.matching({ name: 'requestApproval', region: US })).toHaveLength(2)
+  })
+
   test('is undone after one wait if an HSM keeps failing', async () => {
     const world = new World(layoutWith(0, { switches }))
     world.calls.at(WRITE, 'partial', 'always')
@@ -220,6 +227,15 @@ describe('a change that fails on only some HSMs', () => {
     expect(run.end).toMatchObject({ value: { undone: [US] } })
     expect(world.applicationsWork(US)).toBe(true)
   })
+})
+
+test("failures in unknown words during a wait for a logout don't each need an approval", async () => {
+  const world = new World(layoutWith(NEVER, { quorum: 2, switches: { errorTexts: 'known' } }))
+  world.calls.at(WRITE, () => world.calls.at(WRITE, 'deny', 'always'), 2)
+  expect((await world.change('rotate')).undone).toEqual([US])
+  expect(world.calls.hsmWrites.length).toBeGreaterThan(20)
+  // The second approval follows the first such failure, and the third is the undo's.
+  expect(tokenCount(world)).toBe(3)
 })
 
 test("an alternating rotation runs no before-change, and so doesn't repeat a failure", async () => {
