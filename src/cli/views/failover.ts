@@ -131,8 +131,7 @@ export function verdictOnRemaining({
   findings,
 }: RemainingRegion): Verdict {
   const caveats = []
-  if (findings.some((finding) => finding.severity !== 'note' && isAboutKeys(finding)))
-    caveats.push('its applications may lack keys')
+  if (findings.some(isAboutKeys)) caveats.push('its applications may lack keys')
   if (owesAfterChange) caveats.push("after-change hasn't succeeded there yet")
   if (condition === 'works' && caveats.length > 0)
     return { tone: 'warning', text: `${region} works, but ${caveats.join(', and ')}` }
