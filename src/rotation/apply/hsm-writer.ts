@@ -26,7 +26,6 @@ import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import {
   type HsmSession,
   isRefusedAsLoggedIn,
-  isUnexplainedFailure,
   readListings,
   type TokenKey,
   type UtilityResult,
@@ -359,9 +358,7 @@ export class HsmWriter {
         limitMs: this.family.settings.waitForLogoutMs,
         pollMs: LOGOUT_POLL_MS,
         isOver: async () => {
-          failure = isUnexplainedFailure(failure)
-            ? await this.#resendPassword(write)
-            : await this.#setOrCreate(write)
+          failure = await this.#setOrCreate(write)
           return !mayBeLoggedIn(failure)
         },
       })
@@ -393,7 +390,7 @@ export class HsmWriter {
    */
   async #repeatOrThrow(write: Write, firstFailure: WriteFailure): Promise<void> {
     const { session, cluster, target, credential } = write
-    const { user } = credential
+    const { user, password } = credential
     const { settings, clock } = this.family
     const isAfterBeforeChange =
       user.type === 'CU' && settings.hooks['before-change'] && isStopped(this.goalOf(cluster))
@@ -411,7 +408,9 @@ export class HsmWriter {
       limitMs: endsAt - clock.now(),
       pollMs: LOGOUT_POLL_MS,
       isOver: async () => {
-        failure = await this.#resendPassword(write)
+        failure = await this.#send(write, [target.region], (options) =>
+          session.setPassword(target, user, password, { ...options, reusesApproval: true }),
+        )
         return !mayBeLoggedIn(failure)
       },
     })
@@ -484,17 +483,6 @@ export class HsmWriter {
     const { session, target, credential } = write
     return this.#send(write, [target.region], (options) =>
       session[command](target, credential.user, credential.password, options),
-    )
-  }
-
-  /** Repeats a password change. If that fails too, the approvers aren't asked to sign another. */
-  #resendPassword(write: Write): Promise<WriteFailure | null> {
-    const { session, target, credential } = write
-    return this.#send(write, [target.region], (options) =>
-      session.setPassword(target, credential.user, credential.password, {
-        ...options,
-        reusesApproval: true,
-      }),
     )
   }
 

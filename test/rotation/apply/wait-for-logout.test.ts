@@ -150,10 +150,7 @@ describe.each([
   test.each([1, 3])('is given up when its approval is refused at try %i', async (nth) => {
     const world = worldWith(0, { quorum: 2, switches: { errorTexts: 'known' } })
     for (let earlier = 1; earlier < nth; earlier++) world.calls.at(WRITE, 'deny', earlier)
-    function deleteTokens(): void {
-      for (const { hsm } of world.hsms.all) hsm.tokens.remove(() => true)
-    }
-    world.calls.at(WRITE, deleteTokens, nth)
+    world.calls.at(WRITE, () => deleteTokens(world), nth)
     const { error } = await world.change('rotate')
     expect(error?.message).toMatch(nth > 1 ? /operation failed.*RET_MXN/s : /RET_MXN/)
     // The last write and the second approval are the undo's.
@@ -229,13 +226,11 @@ describe('a change that fails on only some HSMs', () => {
   })
 })
 
-test("failures in unknown words during a wait for a logout don't each need an approval", async () => {
-  const world = new World(layoutWith(NEVER, { quorum: 2, switches: { errorTexts: 'known' } }))
-  world.calls.at(WRITE, () => world.calls.at(WRITE, 'deny', 'always'), 2)
-  expect((await world.change('rotate')).undone).toEqual([US])
-  expect(world.calls.hsmWrites.length).toBeGreaterThan(20)
-  // The second approval follows the first such failure, and the third is the undo's.
-  expect(tokenCount(world)).toBe(3)
+test('a wait for a logout replaces an approval that a failure in unknown words has used up', async () => {
+  const world = new World(layoutWith(MINUTE, { quorum: 2, switches: { errorTexts: 'known' } }))
+  for (const nth of [2, 3]) world.calls.at(WRITE, 'deny', nth)
+  world.calls.at(WRITE, () => deleteTokens(world), 4)
+  expect((await world.change('rotate')).outcome).toBe('done')
 })
 
 test("an alternating rotation runs no before-change, and so doesn't repeat a failure", async () => {
@@ -273,4 +268,8 @@ function loginsOf({ hsms }: World) {
 
 function tokenCount({ calls }: World): number {
   return calls.matching({ name: 'requestApproval' }).length
+}
+
+function deleteTokens({ hsms }: World): void {
+  for (const { hsm } of hsms.all) hsm.tokens.remove(() => true)
 }
