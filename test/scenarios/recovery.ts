@@ -386,12 +386,15 @@ function followRemedy(scenario: Scenario, line: CommandLine, remedy: string): Co
 
 /**
  * Returns what a person gives for `--current-password`: what a Region has published, or else a
- * password of their own that a cluster accepts.
+ * password of their own that a cluster accepts. The secret of a Region with only backups comes last.
  */
 export function currentCredentials(scenario: Scenario, { skip }: CommandLine): Credential[] {
   const { world, checker } = scenario
   const members = world.settings.members.filter(({ region }) => !skip.includes(region))
   const published = members.flatMap(({ region }) => world.published(region))
+  const inBackupRegions = world.settings.backupRegions
+    .filter(({ region }) => !skip.includes(region))
+    .flatMap(({ region }) => world.published(region))
   // The first Region's renamed secret may still be empty, while another has switched users.
   const known = members.find(({ region }) => world.published(region).length > 0) ?? members[0]
   return scenario.publishedUsers(known?.region).flatMap((user) => {
@@ -399,7 +402,8 @@ export function currentCredentials(scenario: Scenario, { skip }: CommandLine): C
       published.find((credential) => credential.user.name === user.name)?.password ??
       checker.manualPasswords.findLast((candidate) =>
         members.some(({ clusterId }) => world.hsms.accept(user.name, candidate, clusterId)),
-      )
+      ) ??
+      credentialFor([user], inBackupRegions)?.password
     return password === undefined ? [] : { user, password }
   })
 }
