@@ -33,7 +33,7 @@ export default class DrFailover extends ChangeCommand {
     }),
     start: regionFlag({
       summary:
-        "Create two HSMs in this Region's cold cluster; with --all, only for families with no other Region left",
+        "Create two HSMs in this Region's cold cluster; with --all, if it's some families' last Region, only for those",
       multiple: true,
       delimiter: ',',
     }),

@@ -26,6 +26,7 @@ import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import type { FamilyFailover } from './family-failover.js'
 import type { OutageWrite } from './record-outage.js'
 import { describeNotFailedBack, needsRepair, type RemainingRegion } from './remaining-region.js'
+import { requestedRegions } from './start-plan.js'
 
 /**
  * The result of a failover. The outcome is `done` if at least one Region has HSMs, all Regions with
@@ -87,6 +88,7 @@ export function concludeFailover(
         mergeFindings([...repairs, ...regions, { findings: settingsFindings(run) }]),
       ),
       ...notesOnBlockedRepair(run, error),
+      ...notesOnOmittedStart(run),
       ...failoverNotes(run),
     ],
     change,
@@ -159,6 +161,23 @@ function notesOnBlockedRepair({ checked }: FamilyFailover, error: LockstepError 
     named.length === 1
       ? `To repair the other Regions first, add --skip ${named[0]}`
       : 'If one Region is in the way, add --skip with its name to repair the others',
+  )
+  return notes.all
+}
+
+/** Returns a note if `--all` has kept `--start` from a Region in which the family doesn't work yet. */
+function notesOnOmittedStart(run: FamilyFailover): Finding[] {
+  const omitted = requestedRegions(run, run.request.start)
+    .filter((health) => !run.regionsToStart.includes(health.name))
+    .filter((health) => checkedCondition(health) !== 'works')
+  if (omitted.length === 0) return []
+  const names = formatList(omitted.map(({ name }) => name))
+  const notes = new Findings(null)
+  notes.note(
+    'FAILED_OVER',
+    run.skip.lost.length === 0
+      ? `Didn't start ${names}, since --start is only for families that have lost a Region`
+      : `Didn't start ${names}, since another Region is left. To start it, use --start with the family's name instead of --all.`,
   )
   return notes.all
 }

@@ -42,6 +42,7 @@ export async function failOver(
     return runs.find((run) => run.family === family)
   }
 
+  await settleAll(runs.map((run) => run.planStarts(runs)))
   const batch = await planBatch(families, async (family) => runOf(family)?.planRepair() ?? null)
   const starts = runs.flatMap((run) => run.startPlans)
   const isConfirmed =

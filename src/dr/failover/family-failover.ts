@@ -1,11 +1,15 @@
 // The steps of one family's failover. `failOver` runs each step for all families before the next.
 
 import { checkBackups, type RestorePoint } from '../../check/backups.js'
-import { checkedCondition, readableRegionsByName } from '../../check/region-health.js'
+import {
+  checkedCondition,
+  type RegionHealth,
+  readableRegionsByName,
+} from '../../check/region-health.js'
 import { getOrCreate } from '../../core/collections.js'
 import {
   catchExpected,
-  type LockstepError,
+  LockstepError,
   settleAll,
   throwIfInterrupted,
 } from '../../core/errors/errors.js'
@@ -51,7 +55,7 @@ export interface FailoverRequest extends ChangeRequest {
   readonly lost: readonly RegionName[]
   /** The cold Regions to start. */
   readonly start?: readonly RegionName[]
-  /** Whether `--all` was given, so that only families without another Region start a cold one. */
+  /** Whether `--all` was given, which limits `start`: see `chooseRegionsToStart`. */
   readonly all?: boolean
   /** A mistake in lockstep.yaml that doesn't stop the failover, but keeps it from being `done`. */
   readonly settingsError?: LockstepError | null
@@ -76,8 +80,8 @@ export interface FailoverRequest extends ChangeRequest {
 export class FamilyFailover {
   /** The kind of change that the first check has found unfinished, if any. */
   readonly interrupted: UnfinishedChangeKind | null
-  /** The Regions that `--start` applies to in this family. */
-  readonly regionsToStart: readonly RegionName[]
+  /** The Regions that `--start` applies to in this family. Empty before `planStarts`. */
+  regionsToStart: readonly RegionName[] = []
   /** The plan for each cold cluster to start. */
   readonly startPlans: StartPlan[] = []
   /** The repair of the Regions with HSMs, and then that of the started ones, as far as they ran. */
@@ -91,8 +95,7 @@ export class FamilyFailover {
   readonly #backups = new Map<RegionName, Promise<RestorePoint[]>>()
 
   /**
-   * Records the outage in every remaining Region and checks it, and then plans the start of the
-   * cold ones that were asked for.
+   * Records the outage in every remaining Region, and checks it.
    * @throws {LockstepError} `USAGE` if no Region is left, or `INTERRUPTED`
    */
   static async recordOutageAndCheck(
@@ -122,10 +125,7 @@ export class FamilyFailover {
     for (const message of describeNotFailedBack(checked))
       family.io.report({ type: 'warning', message })
     const outageWrites = (await Promise.all(records.values())).map(({ write }) => write)
-    const run = new FamilyFailover(family, skip, request, outageWrites, writeErrors, checked)
-    for (const health of checked.filter(({ name }) => run.regionsToStart.includes(name)))
-      run.startPlans.push(...(await planStart(health, await run.#listBackups(health))))
-    return run
+    return new FamilyFailover(family, skip, request, outageWrites, writeErrors, checked)
   }
 
   private constructor(
@@ -140,7 +140,20 @@ export class FamilyFailover {
     public checked: readonly TimedRegionHealth[],
   ) {
     this.interrupted = unfinishedKindIn(readableRegionsByName(checked).values())
-    this.regionsToStart = chooseRegionsToStart(checked, request)
+  }
+
+  /**
+   * Chooses the cold Regions to start, and plans that. An error counts as a failed repair.
+   * @param runs the failovers of all families, since the choice depends on what the others have left
+   */
+  async planStarts(runs: readonly FamilyFailover[]): Promise<void> {
+    const chosen = chooseRegionsToStart(this, runs, this.request)
+    this.regionsToStart = chosen.map(({ name }) => name)
+    for (const health of chosen) {
+      const plans = await catchExpected(planStart(health, await this.#listBackups(health)))
+      if (plans instanceof LockstepError) this.#addRepair(plans)
+      else this.startPlans.push(...plans)
+    }
   }
 
   /** Plans the change that the Regions need before any is started. Null if they need none. */
@@ -298,7 +311,7 @@ export class FamilyFailover {
     )
   }
 
-  #listBackups(health: TimedRegionHealth): Promise<RestorePoint[]> {
+  #listBackups(health: RegionHealth): Promise<RestorePoint[]> {
     return getOrCreate(this.#backups, health.name, () => checkBackups(health))
   }
 }

@@ -8,6 +8,7 @@ import { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { activeHsms } from '../../core/model/cluster.js'
 import { DESIRED_HSMS } from '../../core/model/cluster-health.js'
+import type { Skip } from '../../core/model/skip.js'
 import { ExternalCommand } from '../../core/steps/command.js'
 import type { Step } from '../../core/steps/step.js'
 import { shellQuote, uncapitalize } from '../../core/text/format.js'
@@ -49,27 +50,57 @@ export function requireStartable(families: Families, start: readonly RegionName[
   )
 }
 
+/** A family's lost Regions, and the checks of its remaining ones. */
+interface CheckedFamily {
+  readonly skip: Skip
+  readonly checked: readonly RegionHealth[]
+}
+
 /**
- * Returns those of a family's remaining Regions that `--start` applies to. HSMs cost money, so with
- * `--all` that is at most one, and only if the family has no other Region left.
+ * Returns those of a family's remaining Regions that `--start` applies to.
+ *
+ * With `--all`, a family must have lost a Region, or no failback would mention its new HSMs. And if
+ * `--start` names any family's last Region, only last Regions start. The others would compete for
+ * AWS's quota of HSMs, and for the admin of a shared cluster.
  *
  * If families share a cold cluster, only those for which it's started get their password set there.
  * The others need another failover.
+ * @param families all families of the command, including this one
  */
 export function chooseRegionsToStart(
-  remaining: readonly RegionHealth[],
+  family: CheckedFamily,
+  families: readonly CheckedFamily[],
   { start = [], all }: { readonly start?: readonly RegionName[]; readonly all?: boolean },
-): RegionName[] {
-  const candidates = remaining.filter(
+): RegionHealth[] {
+  if (all && family.skip.lost.length === 0) return []
+  if (!all || !families.some((other) => findLastRegion(other, start)))
+    return requestedRegions(family, start)
+  const last = findLastRegion(family, start)
+  return last ? [last] : []
+}
+
+/** Returns those of a family's cold Regions that `--start` names. */
+export function requestedRegions(
+  { checked }: CheckedFamily,
+  start: readonly RegionName[] = [],
+): RegionHealth[] {
+  return checked.filter(
     ({ family, name }) => start.includes(name) && isListedAsCold(family.settings, name),
   )
-  if (!all) return candidates.map(({ name }) => name)
+}
+
+/** Returns one Region of `--start` if the family's loss has left it no HSMs anywhere else. */
+function findLastRegion(
+  family: CheckedFamily,
+  start: readonly RegionName[],
+): RegionHealth | undefined {
+  const candidates = requestedRegions(family, start)
   const chosen =
     candidates.find(({ hsmCount }) => hsmCount) ??
     candidates.find(({ clusters }) => clusters?.length) ??
     candidates[0]
-  const isLast = remaining.every((health) => health === chosen || health.hsmCount === 0)
-  return chosen && isLast ? [chosen.name] : []
+  const isLast = family.checked.every((health) => health === chosen || health.hsmCount === 0)
+  return isLast && family.skip.lost.length > 0 ? chosen : undefined
 }
 
 /**

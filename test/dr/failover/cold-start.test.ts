@@ -301,12 +301,14 @@ describe('dr failover --start', () => {
     ])
   })
 
-  test('with --all, starts nothing for a family that has another Region left', async () => {
+  test('with --all, starts a cold standby beside a running one', async () => {
     const world = await rotatedWorld({
+      keys: COLD.keys,
       clusters: [...(COLD.clusters ?? []), { region: AP, hsms: 1 }],
     })
     expect((await startFailover(world, { all: true }).result()).outcome).toBe('done')
-    expect(world.hsms.in(B)).toEqual([])
+    expect(world.hsms.in(B)).toHaveLength(2)
+    expect(world.acceptsPublished(EU)).toBe(true)
   })
 
   test("in a Region with only backups, prints the commands that create a cluster, and isn't done", async () => {
