@@ -93,9 +93,13 @@ export function noteColdClusterCost(
   clusters: readonly Cluster[],
   findings: Findings,
 ): void {
-  for (const { region, hsms } of startedClusters(settings, clusters)) {
+  for (const { region, clusterId, hsms } of startedClusters(settings, clusters)) {
+    const isShared = settings.neighbors?.some(({ members }) =>
+      members.some((member) => member.clusterId === clusterId),
+    )
+    const others = isShared ? ', and every family on them has failed back' : ''
     const message = `AWS charges for ${pluralize(hsms.length, 'HSM')} in ${region} until you delete them`
-    const remedy = `Once their keys are safe, stop paying for the HSMs in ${region}: see "Go cold again" in docs/disaster-recovery.md.`
+    const remedy = `Once their keys are safe${others}, stop paying for the HSMs in ${region}: see "Go cold again" in docs/disaster-recovery.md.`
     findings.note('STARTED', message, remedy)
   }
 }

@@ -22,7 +22,7 @@ import { printable } from '../core/text/printable.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { secretsOf } from '../family/secrets/published-secret.js'
 import { parseSecretSource } from '../family/settings/password-source.js'
-import { clusterAndRegionSettingsOf } from '../family/settings/settings.js'
+import { clusterAndRegionSettingsOf, findColdRegionToStart } from '../family/settings/settings.js'
 import { STATE_KINDS } from '../family/settings/state-location.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { chooseUtility } from '../hsm/client-config/installation.js'
@@ -199,16 +199,6 @@ function describeHostPairs(families: readonly FamilyFacts[], isAll: boolean) {
 
 function listNames(families: readonly FamilyFacts[]): string {
   return formatList(families.map(({ family }) => family))
-}
-
-/** Returns the cold Region to start, if a family has no running cluster outside the lost Region. */
-function findColdRegionToStart(
-  { members, regions }: FamilyFacts,
-  lost: RegionName,
-): RegionName | undefined {
-  const remaining = members.filter(({ region }) => region !== lost)
-  if (remaining.some(({ role }) => role !== 'cold')) return undefined
-  return remaining[0]?.region ?? regions.find((region) => region !== lost)
 }
 
 /** Removes the values that are equal to an earlier one. */

@@ -20,7 +20,6 @@ const CLUSTERS = [US, EU, AP].map((region) => ({ region, hsms: 1 }))
  */
 async function rotatedFamilies(clusters = CLUSTERS, keys?: Layout['keys']) {
   const { world, run, open } = manyFamilies({ a: [0, 1], b: [0, 1], c: [0, 2] }, { clusters, keys })
-  for (const Name of NAMES) world.cloud.send(AP, 'CreateSecret', { Name })
   await run()
   const questions: string[][] = []
   function ask(plans: readonly Pick<PlanSummary, 'family'>[]): boolean {
@@ -85,16 +84,12 @@ test('a family whose plan has changed since the question is asked about again', 
   expect(questions).toEqual([['a', 'c'], ['c']])
 })
 
-test('families that share a cold cluster start it once, and one step names every Region to start', async () => {
+test('families that share a cold cluster start it once', async () => {
   const cold = CLUSTERS.map((cluster, index) => ({ ...cluster, hsms: index === 0 ? 1 : 0 }))
   const { world, questions, failOverAll } = await rotatedFamilies(
     cold,
     NAMES.map((owner) => ({ label: owner, owner })),
   )
-  const [first] = await failOverAll()
-  expect(commandsIn(first?.next ?? [])).toEqual([
-    expect.stringContaining(`--start ${EU} --start ${AP}`),
-  ])
   const results = await failOverAll({ start: [EU, AP] })
   expect(results).toMatchObject(NAMES.map(() => ({ outcome: 'done' })))
   expect(questions).toEqual([NAMES])

@@ -25,7 +25,7 @@ export function manyFamilies(clustersOf: Record<string, number[]>, layout: Layou
   const world = new World({ clusters, users: [USER, ...familyNames], secrets: 'none', ...layout })
   // The world's applications would use every family's user.
   world.calls.onArrived = () => [US, EU].map((region) => world.applications.stop(region))
-  for (const region of [US, EU]) {
+  for (const region of world.settings.regions) {
     for (const Name of familyNames) world.cloud.send(region, 'CreateSecret', { Name })
   }
 

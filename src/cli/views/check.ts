@@ -2,7 +2,7 @@
 
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
 import { formatList } from '../../core/text/format.js'
-import { mostUrgentStep } from '../../family/next-step/several-families.js'
+import { mostUrgentSteps } from '../../family/next-step/several-families.js'
 import type { Condition } from '../../family/regions/condition.js'
 import type { Finding, Readiness } from '../../family/results/findings.js'
 import { isAboutKeys, readinessOf } from '../../family/results/findings.js'
@@ -51,7 +51,7 @@ const SHOWN_NOTES: readonly Finding['code'][] = ['STARTED', 'OLD_BACKUP']
  */
 export function renderCheck({ families }: CheckReport, verbose = false): Block[] {
   const sorted = worstLast(families)
-  const step = renderSteps(mostUrgentStep(sorted))
+  const step = renderSteps(...mostUrgentSteps(sorted))
   if (families.length === 1 || verbose)
     return paragraphs(...sorted.map((check) => renderFamilyCheck(check, verbose)), step)
 
@@ -170,15 +170,15 @@ export function reasonOf({ state, findings }: FamilyCheck): string {
 
 /**
  * Sorts the ready families first, and then those that aren't. Last come those with a Region that is
- * stopped, unless another run is still at work there.
+ * stopped, unless another run is still at work there. During an outage, that goes for any Region that
+ * doesn't work, so that another family's failback can't hide its repair.
  */
 export function worstLast(families: readonly FamilyCheck[]): FamilyCheck[] {
   const states = Object.keys(READINESS)
-  function rankOf({ state, regions, findings }: FamilyCheck): number {
+  function rankOf({ state, regions, findings, outage }: FamilyCheck): number {
     const isInUse = findings.some(({ code }) => code === 'IN_USE')
-    return regions.some(({ stopped }) => stopped) && !isInUse
-      ? states.length
-      : states.indexOf(state)
+    const isDown = regions.some(({ stopped, works }) => stopped || (outage && works === false))
+    return isDown && !isInUse ? states.length : states.indexOf(state)
   }
   return families.toSorted((a, b) => rankOf(a) - rankOf(b))
 }

@@ -1,7 +1,7 @@
 // The last screen of a change, for one family or for several, and each family's notification.
 
 import type { Step } from '../../core/steps/step.js'
-import { mostUrgentStep } from '../../family/next-step/several-families.js'
+import { mostUrgentSteps } from '../../family/next-step/several-families.js'
 import type { Notice } from '../../family/notify/notify.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import {
@@ -69,7 +69,6 @@ export function renderResults<Result extends CommandResult>(
   ])
   const hasNews = nonFailures.some(({ outcome }) => outcome !== 'up-to-date')
   const unplanned = results.filter(({ outcome }) => outcome !== 'planned')
-  const next = mostUrgentStep(sortByOutcome(unplanned))
   const nextSteps = view.nextSteps?.(nonFailures) ?? []
   return paragraphs(
     new Headline(tone, text),
@@ -81,7 +80,7 @@ export function renderResults<Result extends CommandResult>(
     ),
     renderSteps(
       ...nonFailures.flatMap((result) => [result.delivery, ...(view.firstSteps?.(result) ?? [])]),
-      ...(nextSteps.length > 0 ? nextSteps : [next]),
+      ...(nextSteps.length > 0 ? nextSteps : mostUrgentSteps(sortByOutcome(unplanned))),
     ),
   )
 }

@@ -6,7 +6,7 @@ import { ERROR_CODES, type ErrorCode, Message, Quotation } from '../../core/erro
 import { userName } from '../../core/model/hsm-user.js'
 import { formatList } from '../../core/text/format.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
-import { mostUrgentStep } from '../../family/next-step/several-families.js'
+import { mostUrgentSteps } from '../../family/next-step/several-families.js'
 import { isRefusing } from '../../family/regions/condition.js'
 import type {
   GenerationStatus,
@@ -14,7 +14,7 @@ import type {
   RegionStatus,
   Status,
 } from '../../family/regions/status.js'
-import { STATES_WORST_FIRST } from '../../family/regions/status.js'
+import { isColdOutside, STATES_WORST_FIRST } from '../../family/regions/status.js'
 import type { UnfinishedChangeKind } from '../../family/state/document.js'
 import type { StatusWithStep } from '../../status/status-report.js'
 import type { Block } from '../render/blocks.js'
@@ -85,7 +85,7 @@ export function renderStatus(
       ...otherVerdicts.map(({ tone, text }) => problem(tone, text)),
       ...listProblems(families, (status) => problemsOfStatus(status, verbose)),
     ],
-    renderSteps(mostUrgentStep(byUrgency(families))),
+    renderSteps(...mostUrgentSteps(byUrgency(families))),
   )
 }
 
@@ -94,7 +94,9 @@ export function renderStatus(
  * before a failover.
  */
 function verdictsOn(families: readonly Status[]): [Verdict, ...Verdict[]] {
-  const verdicts = families.flatMap((status) => findWorstProblem(status) ?? [])
+  const verdicts = families
+    .flatMap((status) => [findLackOfHsms(status), findWorstProblem(status)])
+    .filter((verdict) => verdict !== null)
   const failedOver = families.filter(({ outage }) => outage)
   if (failedOver.length > 0) {
     const holdNote = failedOver.some(({ dueAt }) => dueAt)
@@ -119,7 +121,17 @@ export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[]
   return families.toSorted((a, b) => rankOf(a) - rankOf(b))
 }
 
-/** Returns the most serious thing that the states show, other than a failover. */
+/** Returns a warning if a family has only cold Regions, apart from any that are or seem lost. */
+function findLackOfHsms(status: Status): Verdict | null {
+  const lost = status.regions
+    .filter(({ state, condition }) => state === 'lost' || condition === 'unreachable')
+    .map(({ region }) => region)
+  if (lost.length === status.regions.length || !isColdOutside(status, lost)) return null
+  const where = lost.length > 0 ? ` outside ${formatList(lost)}` : ''
+  return { tone: 'warning', text: `${status.family} has no HSMs${where}` }
+}
+
+/** Returns the most serious thing that the states show, other than a failover or a lack of HSMs. */
 export function findWorstProblem(status: Status): Verdict | null {
   const { family, state, regions, desired, unfinished } = status
   function listRegions(matches: (region: RegionStatus) => unknown): string {
@@ -146,7 +158,6 @@ export function findWorstProblem(status: Status): Verdict | null {
   const clusters = regions.flatMap((region) => region.clusters)
   if (clusters.some(({ joined }) => joined.length > 0))
     return warning(`${family} has new HSMs that lockstep hasn't verified`)
-  if (clusters.every(({ hsms }) => hsms.length === 0)) return warning(`${family} has no HSMs`)
   if (wasRolledBack(status))
     return warning(
       `${family} was rolled back. Scheduled rotations wait until you start one yourself.`,

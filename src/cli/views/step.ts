@@ -17,22 +17,27 @@ export function renderSteps(...steps: (Step | null | undefined)[]): Block[] {
     const previous = distinctSteps[index - 1]
     if (previous === undefined) return renderStep('Next:', step)
     return step.command && canShareInstruction(previous, step)
-      ? [step.command]
+      ? [step.command, ...renderAlternative(step)]
       : renderStep('And:', step)
   })
 }
 
 function canShareInstruction(first: Step, second: Step): boolean {
-  return first.instruction === second.instruction && !first.alternative && !second.alternative
+  return first.instruction === second.instruction && !first.alternative
 }
 
-function renderStep(label: string, { instruction, command, alternative }: Step): Block[] {
+function renderStep(label: string, step: Step): Block[] {
+  const { instruction, command } = step
   // A single sentence needs no second colon. After several, the colon shows which one the command
   // is for.
   const text = instruction.includes('. ') ? instruction : instruction.replace(/:$/, '')
   return [
     joinText([paint('heading', label), uncapitalize(text)]),
     ...(command ? [command] : []),
-    ...(alternative ? renderStep('Or:', alternative) : []),
+    ...renderAlternative(step),
   ]
+}
+
+function renderAlternative({ alternative }: Step): Block[] {
+  return alternative ? renderStep('Or:', alternative) : []
 }

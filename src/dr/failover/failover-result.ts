@@ -45,24 +45,14 @@ export interface FailoverResult extends RecoveryResult {
  * Returns the Region to suggest for `--start`, if a family has only cold Regions left and none was
  * to be started. The Region must have a backup, and one that also has a cluster is preferred.
  */
-export function findRegionToStart({
-  regions,
-  regionsToStart,
-}: FamilyFailover): RegionName | undefined {
+function findRegionToStart({ regions, regionsToStart }: FamilyFailover): RegionName | undefined {
   if (regionsToStart.length > 0 || !regions.every(({ hsms }) => hsms === 0)) return undefined
   const withBackup = regions.filter(({ backupAt }) => backupAt !== null)
   return (withBackup.find(({ create }) => create.length === 0) ?? withBackup[0])?.region
 }
 
-/**
- * Returns the result of one family's failover, with its outcome, findings and next step.
- * @param suggested what `findRegionToStart` has returned for all families, so that one step starts
- *   all of those Regions
- */
-export function concludeFailover(
-  run: FamilyFailover,
-  suggested: readonly RegionName[],
-): FailoverResult {
+/** Returns the result of one family's failover, with its outcome, findings and next step. */
+export function concludeFailover(run: FamilyFailover): FailoverResult {
   const { family, skip, checked, regions, regionsToStart, startResults, repairs, interrupted } = run
   const candidates = [...regionsToStart, findRegionToStart(run)]
   const needsCluster = regions.some(
@@ -94,12 +84,7 @@ export function concludeFailover(
     change,
     delivery: change?.delivery,
   }
-  const next = nextStep(
-    family,
-    readableRegionsByName(checked),
-    skip,
-    stepFacts(run, failover, suggested),
-  )
+  const next = nextStep(family, readableRegionsByName(checked), skip, stepFacts(run, failover))
   return { ...failover, findings: withNextStep(failover.findings, next), next }
 }
 
@@ -235,7 +220,6 @@ function hasOpenOutage({ outageWrites, checked }: FamilyFailover): boolean {
 function stepFacts(
   run: FamilyFailover,
   { outcome, error, findings, change, needsCluster }: Omit<FailoverResult, 'next'>,
-  suggested: readonly RegionName[],
 ): RunFacts {
   const { skip, request, checked } = run
   const brokenRegions = checked.filter(needsRepair)
@@ -249,9 +233,9 @@ function stepFacts(
     )
   const newUser = findings.find(({ code }) => code === 'USER_CREATED')
   const lacksKeys = findings.some(({ code }) => code === 'KEYS_MISSING')
-  const addedRegions = findRegionToStart(run) ? suggested : []
-  const isUnstarted = run.startPlans.length > run.startResults.length
-  const start = [...new Set([...(request.start ?? []), ...addedRegions])]
+  const suggested = findRegionToStart(run)
+  const start = suggested ? [suggested] : run.regionsToStart
+  const isUnstarted = suggested !== undefined || run.startPlans.length > run.startResults.length
   return {
     observations: observationsOfChecks(checked),
     requiredChanges: requiredChangesOf(findings),
@@ -262,7 +246,7 @@ function stepFacts(
         error === null &&
         (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
       newUserRemedy: lacksKeys ? null : newUser?.remedy,
-      startable: needsCluster ? [] : [...addedRegions, ...(isUnstarted ? run.regionsToStart : [])],
+      startable: isUnstarted && !needsCluster ? start : [],
       rerunFlags: {
         lost: [...new Set([...request.lost, ...skip.lost])],
         start,

@@ -11,7 +11,7 @@ import { readFamily } from '../../family/regions/read-family.js'
 import { FailedResult, toCommandResult } from '../../family/results/command-result.js'
 import { planBatch } from '../../rotation/batch-plan.js'
 import { type ClusterStartResult, startCluster } from './cold-start.js'
-import { concludeFailover, type FailoverResult, findRegionToStart } from './failover-result.js'
+import { concludeFailover, type FailoverResult } from './failover-result.js'
 import { type FailoverRequest, FamilyFailover } from './family-failover.js'
 import { requireStartable } from './start-plan.js'
 
@@ -62,10 +62,9 @@ export async function failOver(
 
   // Listing the backups can take long, so it comes after the logins and the repairs.
   await settleAll(runs.map((run) => run.summarize()))
-  const toStart = [...new Set(runs.flatMap((run) => findRegionToStart(run) ?? []))]
   const results = outcomes
     .map(toCommandResult)
-    .map((run) => (run instanceof FailedResult ? run : concludeFailover(run, toStart)))
+    .map((run) => (run instanceof FailedResult ? run : concludeFailover(run)))
   return widenFailovers(families.opened, results)
 }
 

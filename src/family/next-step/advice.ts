@@ -88,6 +88,8 @@ export interface FailoverAction {
   readonly lost: Names
   /** The cold Regions to start. */
   readonly start?: Names
+  /** Whether `start` is all that the family has left, so that it works nowhere until then. */
+  readonly startsLastRegion?: boolean
   readonly skip?: Names
   /** Whether the command must name this family, although it would usually have `--all`. */
   readonly onlyThisFamily?: boolean

@@ -1,7 +1,7 @@
 // The advice after a failover. The Regions that work have the traffic now, so it names another
 // change only if a failover can't help.
 
-import { regionsWhere } from '../regions/status.js'
+import { isColdOutside, regionsWhere } from '../regions/status.js'
 import { credentialsOf, hasAllCredentials, verifiedCredentials } from '../secrets/credentials.js'
 import { desiredGeneration } from '../state/history.js'
 import { type Advice, type FailoverAction, remedyThen } from './advice.js'
@@ -33,7 +33,15 @@ function adviseCompletingFailover(inputs: AdviceInputs, failover: FailoverFacts)
     return { action: { type: 'none' }, reason: 'no-region-left' }
 
   const lost = [...new Set([...rerunFlags.lost, ...unreachable])]
-  const action: FailoverAction = { type: 'dr failover', ...rerunFlags, lost }
+  const start = rerunFlags.start.filter((name) => !lost.includes(name))
+  const startsLastRegion = start.length > 0 && isColdOutside(inputs.status, [...lost, ...start])
+  const action: FailoverAction = {
+    type: 'dr failover',
+    ...rerunFlags,
+    lost,
+    start,
+    startsLastRegion,
+  }
   if (unreachable.length > 0)
     return { action, reason: { type: 'if-also-lost', names: unreachable } }
   if (startable.length > 0) return { action, reason: { type: 'cold', names: startable } }

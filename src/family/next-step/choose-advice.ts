@@ -6,11 +6,13 @@
 
 import type { RegionName } from '../../core/ids.js'
 import type { RequiredChange } from '../../core/steps/step.js'
-import { regionsWhere } from '../regions/status.js'
+import { isColdOutside, regionsWhere } from '../regions/status.js'
+import { findColdRegionToStart } from '../settings/settings.js'
 import {
   type Advice,
   type ChangeAdvice,
   commandNameOf,
+  type FailoverAction,
   fromRemedy,
   remedyThen,
   withoutAlternative,
@@ -121,10 +123,23 @@ function adviceForUnreachableRegion(inputs: AdviceInputs): Advice | null {
   }
   const isLeftover = lost.every((name) => isLeftoverStandby(inputs, name))
   return {
-    action: { type: 'dr failover', lost },
+    action: failoverFrom(inputs, lost),
     reason: { type: isLeftover ? 'leftover-standby' : 'if-lost', names: lost },
     alternative: ifNotLost,
   }
+}
+
+/**
+ * Returns a failover, with `--start` if one Region seems lost and all others are cold. If several
+ * seem lost, this host may merely lack a route to a healthy standby, which is better than a backup.
+ */
+function failoverFrom(
+  { family, status }: AdviceInputs,
+  lost: readonly RegionName[],
+): FailoverAction {
+  const only = lost.length === 1 ? lost[0] : undefined
+  const cold = only && isColdOutside(status, lost) && findColdRegionToStart(family.settings, only)
+  return { type: 'dr failover', lost, ...(cold && { start: [cold], startsLastRegion: true }) }
 }
 
 /**

@@ -1,6 +1,7 @@
 // The advice for a family that is failed over. It all leads to the failback.
 
 import { DESIRED_HSMS } from '../../core/model/cluster-health.js'
+import { isColdOutside } from '../regions/status.js'
 import { type Advice, type ChangeAdvice, withAlternative } from './advice.js'
 import {
   adviceForDrift,
@@ -58,13 +59,16 @@ export function adviceForColdCluster({ skip, status }: AdviceInputs): Advice | n
   )
   if (cluster === undefined) return null
   const start = [cluster.region]
+  const startsLastRegion = isColdOutside(status, [...skip.lost, ...start])
   return {
     action: {
       type: 'dr failover',
       lost: skip.lost,
       start,
       skip: skip.flagValues,
-      onlyThisFamily: true,
+      startsLastRegion,
+      // For any other Region, `--all` would start the other families' clusters too, or only theirs.
+      onlyThisFamily: !startsLastRegion,
     },
     reason: { type: 'too-few-hsms', names: start },
   }

@@ -61,7 +61,7 @@ export interface FailoverFacts {
   readonly lacksPassword: boolean
   /** What to do about a user that it has had to create, unless a key is known to be missing. */
   readonly newUserRemedy?: Step | null | undefined
-  /** The cold Regions that `rerunFlags` would start, if the family has no other Region left. */
+  /** The cold Regions that `rerunFlags` would start, and that this run hasn't tried to. */
   readonly startable: readonly RegionName[]
   /** The flags that repeat this failover. */
   readonly rerunFlags: Readonly<Record<'lost' | 'start' | 'skip', readonly string[]>>

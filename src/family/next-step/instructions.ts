@@ -145,9 +145,10 @@ function formatReason(reason: Reason): string {
   switch (reason.type) {
     case 'if-lost':
       // A failover asks nothing unless it must change an HSM, so its step says what it does.
-      return `If you have lost ${names}, fail over. That puts scheduled rotations on hold:`
+      return `If you have lost ${names}, fail over. That puts scheduled rotations on hold, and --out FILE keeps a record:`
     case 'if-also-lost':
-      return `If you have lost ${names} too, fail over from there as well:`
+      // It offers no command with the Regions swapped, which would do harm after a real second loss.
+      return `Check which Regions you have named in --lost. If you have lost ${names} too, fail over from there as well:`
     case 'if-no-route':
       return `If you have no route to ${names}, add --no-keys. Keys made in the outage then stay behind:`
     case 'serving-regions-unreachable':

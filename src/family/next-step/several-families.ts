@@ -1,31 +1,69 @@
-// Chooses the one step with which a screen about several families ends. Each family's own step has
+// Chooses the steps with which a screen about several families ends. Each family's own step has
 // been put into words by then, since its notification and its JSON need it, and it may be the remedy
-// of an error. So this file only selects a step, and says which families it's for.
+// of an error. So this file only selects steps, and says which families they're for.
 
 import { isDeepStrictEqual } from 'node:util'
-import { type CommandName, LockstepCommand } from '../../core/steps/command.js'
+import { distinctBy } from '../../core/collections.js'
+import { type CommandName, type FlagValues, LockstepCommand } from '../../core/steps/command.js'
 import type { Step } from '../../core/steps/step.js'
 import { uncapitalize } from '../../core/text/format.js'
+import { FailoverCommand, type FamilyStep } from './widen-failovers.js'
 
-/** A family's name with its next step. */
-export interface FamilyStep {
-  readonly family: string
-  readonly next: Step | null
+/**
+ * Returns the step of the most urgent family that has one, if any has. If that is a resume, and other
+ * families are paused too, it's a resume of all. Only a failover or a failback comes with the steps
+ * of other families.
+ * @param families sorted as on the screen, with the most urgent last
+ */
+export function mostUrgentSteps(families: readonly FamilyStep[]): Step[] {
+  const urgent = mostUrgentFamily(families)
+  if (!urgent?.next) return []
+  if (suggests(urgent, 'dr failover', 'dr failback')) return outageSteps(urgent, families)
+  const { family, next: step } = urgent
+  const resumeOfAll = asResumeOfAll(step)
+  if (resumeOfAll && families.filter(({ next }) => asResumeOfAll(next)).length > 1)
+    return [resumeOfAll]
+  if (!mustNameFamily(step, families)) return [step]
+  return [{ ...step, instruction: `For ${family}, ${uncapitalize(step.instruction)}` }]
 }
 
 /**
- * Returns the step of the most urgent family that has one, or null if none has. If that is a
- * resume, and other families are paused too, it's a resume of all.
- * @param families sorted as on the screen, with the most urgent last
+ * Returns every family's failover, or else every family's failback, with the most urgent first. A
+ * command that names its family says nothing about the others, so this screen must have them all.
+ * If a family has to start its last Region, it's the failovers.
  */
-export function mostUrgentStep(families: readonly FamilyStep[]): Step | null {
-  const { family, next: step } = mostUrgentFamily(families) ?? {}
-  if (!family || !step) return null
-  const resumeOfAll = asResumeOfAll(step)
-  if (resumeOfAll && families.filter(({ next }) => asResumeOfAll(next)).length > 1)
-    return resumeOfAll
-  if (!mustNameFamily(step, families)) return step
-  return { ...step, instruction: `For ${family}, ${uncapitalize(step.instruction)}` }
+function outageSteps(urgent: FamilyStep, families: readonly FamilyStep[]): Step[] {
+  const isFailover = suggests(urgent, 'dr failover') || families.some(startsLastRegion)
+  const candidates = families
+    .filter((family) => suggests(family, isFailover ? 'dr failover' : 'dr failback'))
+    .sort((a, b) => urgencyOfStart(a) - urgencyOfStart(b))
+    .reverse()
+  // One command with `--all` is enough.
+  const chosen = distinctBy(candidates, (step) => (flagsOf(step)['all'] ? '--all' : step.family))
+  const steps = chosen.flatMap(({ next }) => next ?? [])
+  // Between the commands, an "Or:" would seem to end them. So only the first one stays, at the end.
+  return steps.map((step) => ({
+    ...step,
+    alternative: step === steps.at(-1) ? steps[0]?.alternative : undefined,
+  }))
+}
+
+/**
+ * Ranks the start of a last Region highest, since that family works nowhere until then. The start of
+ * one family's spare cluster ranks lowest, since it takes minutes.
+ */
+function urgencyOfStart(family: FamilyStep): number {
+  if (startsLastRegion(family)) return 1
+  const { start, all } = flagsOf(family)
+  return !all && Array.isArray(start) && start.length > 0 ? -1 : 0
+}
+
+function startsLastRegion({ next }: FamilyStep): boolean {
+  return next?.command instanceof FailoverCommand && next.command.startsLastRegion
+}
+
+function flagsOf({ next }: FamilyStep): FlagValues {
+  return next?.command instanceof LockstepCommand ? next.command.flags : {}
 }
 
 /**

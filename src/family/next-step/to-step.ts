@@ -40,12 +40,7 @@ function toCommand(action: Action, family: FamilyContext): AnyCommand | undefine
         skip: action.skip,
       })
     case 'dr failover':
-      return failoverCommand(family, {
-        lost: action.lost,
-        start: action.start,
-        skip: action.skip,
-        ...(action.onlyThisFamily && { all: false }),
-      })
+      return failoverCommand(family, action)
     default: {
       const command = toChangeCommand(action, family)
       return action.takeOver ? command.withFlags({ 'take-over': true }) : command

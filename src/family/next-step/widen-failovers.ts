@@ -6,44 +6,67 @@
 // command has all results, `widenFailovers` replaces the name with `--all` if that is safe.
 
 import type { RegionName } from '../../core/ids.js'
-import { type FlagsOf, type FlagValues, LockstepCommand } from '../../core/steps/command.js'
+import { type FlagValues, LockstepCommand } from '../../core/steps/command.js'
 import { type Step, stepLines } from '../../core/steps/step.js'
+import { formatList } from '../../core/text/format.js'
 import type { FamilyContext } from '../context/family.js'
 import { FailedResult } from '../results/command-result.js'
 import type { Finding } from '../results/findings.js'
 import { currentOutage } from '../state/outages.js'
-import type { FamilyStep } from './several-families.js'
+import type { FailoverAction } from './advice.js'
+
+/** A family's name with its next step. */
+export interface FamilyStep {
+  readonly family: string
+  readonly next: Step | null
+}
 
 /** The parts of a family's result that have steps. */
 interface ResultWithSteps extends FamilyStep {
   readonly findings?: readonly Finding[]
 }
 
-/** A failover of one family, which `widenFailovers` may replace with `forAllFamilies`. */
-class WidenableFailover extends LockstepCommand<'dr failover'> {
+/** A failover that a family's advice suggests. */
+export class FailoverCommand extends LockstepCommand<'dr failover'> {
+  /** @param startsLastRegion see `FailoverAction` */
   constructor(
-    family: FamilyContext,
-    readonly forAllFamilies: LockstepCommand<'dr failover'>,
+    flags: FlagValues,
+    args: readonly string[],
+    readonly startsLastRegion: boolean,
   ) {
-    const { flags } = forAllFamilies
-    const lost = ownRegions(family, flags['lost'])
-    const start = ownRegions(family, flags['start'])
-    super('dr failover', { ...flags, all: false, lost, start }, [family.settings.name])
+    super('dr failover', flags, args)
   }
 }
 
-/** Builds a failover that names its family. With `all: false`, it's never widened. */
-export function failoverCommand(
-  family: FamilyContext,
-  flags: FlagsOf<'dr failover'>,
-): LockstepCommand {
-  const command = family.command('dr failover', flags)
-  return command.flags['all'] ? new WidenableFailover(family, command) : command
+/** A failover of one family, which `widenFailovers` may replace with one for all families. */
+class WidenableFailover extends FailoverCommand {
+  /** The Regions that it starts for its own family. */
+  readonly start: readonly RegionName[]
+
+  constructor(
+    family: FamilyContext,
+    readonly flagsForAll: FlagValues,
+    startsLastRegion: boolean,
+  ) {
+    const lost = ownRegions(family, flagsForAll['lost'])
+    super({ ...flagsForAll, all: false, lost }, [family.settings.name], startsLastRegion)
+    this.start = ownRegions(family, flagsForAll['start'])
+  }
+}
+
+/** Builds a failover that names its family. With `onlyThisFamily`, it's never widened. */
+export function failoverCommand(family: FamilyContext, action: FailoverAction): FailoverCommand {
+  const { lost, start, skip, onlyThisFamily, startsLastRegion = false } = action
+  const { flags } = family.command('dr failover', { lost, start, skip })
+  return flags['all'] && !onlyThisFamily
+    ? new WidenableFailover(family, flags, startsLastRegion)
+    : new FailoverCommand({ ...flags, all: false }, [family.settings.name], startsLastRegion)
 }
 
 /**
  * Returns the results with `--all` in the failovers that they suggest, or unchanged if the families
- * have lost different Regions.
+ * have lost different Regions. A failover that starts a Region then starts those of all families,
+ * since separate commands would each take as long.
  */
 export function widenFailovers<Result extends ResultWithSteps>(
   families: readonly FamilyContext[],
@@ -51,14 +74,12 @@ export function widenFailovers<Result extends ResultWithSteps>(
 ): Result[] {
   function suggestedAsLost(family: FamilyContext): RegionName[] {
     const result = results.find((candidate) => candidate.family === family.settings.name)
-    return stepLines(result?.next ?? null)
-      .filter((line) => line instanceof WidenableFailover)
-      .flatMap(({ flags }) => ownRegions(family, flags['lost']))
+    return widenableIn(result).flatMap(({ flags }) => ownRegions(family, flags['lost']))
   }
 
-  return haveLostDifferentRegions(families, suggestedAsLost)
-    ? [...results]
-    : results.map(widenResult)
+  if (haveLostDifferentRegions(families, suggestedAsLost)) return [...results]
+  const allStarts = [...new Set(results.flatMap(widenableIn).flatMap(({ start }) => start))]
+  return results.map((result) => widenResult(result, allStarts))
 }
 
 /**
@@ -81,23 +102,39 @@ export function haveLostDifferentRegions(
   return new Set(lists).size > 1
 }
 
-function widenResult<Result extends ResultWithSteps>(result: Result): Result {
-  const next = result.next && widenStep(result.next)
+function widenableIn(result: FamilyStep | undefined): WidenableFailover[] {
+  return stepLines(result?.next ?? null).filter((line) => line instanceof WidenableFailover)
+}
+
+function widenResult<Result extends ResultWithSteps>(
+  result: Result,
+  allStarts: readonly RegionName[],
+): Result {
+  const next = result.next && widenStep(result.next, allStarts)
   if (result instanceof FailedResult)
     return new FailedResult(result.family, result.error.withRemedy(next)) as typeof result
   const findings = result.findings?.map((finding) => ({
     ...finding,
-    remedy: finding.remedy && widenStep(finding.remedy),
+    remedy: finding.remedy && widenStep(finding.remedy, allStarts),
   }))
   return { ...result, next, ...(findings && { findings }) }
 }
 
-function widenStep(step: Step): Step {
-  const { command, alternative } = step
-  return {
+function widenStep(step: Step, allStarts: readonly RegionName[]): Step {
+  const { instruction, command, alternative } = step
+  const widened = {
     ...step,
-    ...(command instanceof WidenableFailover && { command: command.forAllFamilies }),
-    ...(alternative && { alternative: widenStep(alternative) }),
+    ...(alternative && { alternative: widenStep(alternative, allStarts) }),
+  }
+  if (!(command instanceof WidenableFailover)) return widened
+  const start = command.start.length > 0 ? allStarts : []
+  const added = formatList(start.filter((region) => !command.start.includes(region)))
+  return {
+    ...widened,
+    instruction: added
+      ? instruction.replace(/:$/, `. For other families, this also starts ${added}:`)
+      : instruction,
+    command: new FailoverCommand({ ...command.flagsForAll, start }, [], command.startsLastRegion),
   }
 }
 

@@ -250,6 +250,11 @@ export function regionsWhere(
   return regions.filter(({ condition }) => test(condition)).map(({ region }) => region)
 }
 
+/** Tells whether every Region other than these is known to have no HSMs. */
+export function isColdOutside({ regions }: Status, names: readonly string[]): boolean {
+  return regions.every(({ region, condition }) => names.includes(region) || condition === 'cold')
+}
+
 /**
  * Returns when the oldest password that applications get, or should get, was first stored. That
  * way, a rotation doesn't count until it has reached every Region.

@@ -205,3 +205,13 @@ export function haveCommonCluster(first: FamilySettings, second: FamilySettings)
   const ids = first.members.map(({ clusterId }) => clusterId)
   return second.members.some(({ clusterId }) => ids.includes(clusterId))
 }
+
+/** Returns the cold Region to start, if a family has no running cluster outside the lost Region. */
+export function findColdRegionToStart(
+  { members, regions }: Pick<FamilySettings, 'members' | 'regions'>,
+  lost: RegionName,
+): RegionName | undefined {
+  const remaining = members.filter(({ region }) => region !== lost)
+  if (remaining.some(({ role }) => role !== 'cold')) return undefined
+  return remaining[0]?.region ?? regions.find((region) => region !== lost)
+}

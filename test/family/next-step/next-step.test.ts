@@ -13,7 +13,7 @@ import { planHeadline } from '../../../src/cli/views/plan-wording.js'
 import { byUrgency } from '../../../src/cli/views/status.js'
 import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
 import { Secret } from '../../../src/core/text/secret.js'
-import { mostUrgentStep } from '../../../src/family/next-step/several-families.js'
+import { mostUrgentSteps } from '../../../src/family/next-step/several-families.js'
 import { PROMPT_SOURCE } from '../../../src/family/settings/password-source.js'
 import { readStatus } from '../../../src/status/status-report.js'
 import { errorOf } from '../../assertions/errors.js'
@@ -145,7 +145,9 @@ test("the status of several families ends with a paused family's step, not with 
   const paused = await rotatedWorld()
   await paused.change('rotate', { pauseBefore: EU })
   const families = [await paused.run(readStatus), await new World().run(readStatus)]
-  expect(commandsIn(mostUrgentStep(byUrgency(families)))[0]).toBe('lockstep rotate resume payments')
+  expect(mostUrgentSteps(byUrgency(families)).flatMap(commandsIn)[0]).toBe(
+    'lockstep rotate resume payments',
+  )
 })
 
 test("the status of several families ends with a Region that doesn't answer, not with a failback", async () => {
@@ -153,7 +155,7 @@ test("the status of several families ends with a Region that doesn't answer, not
   await failedOver.run((family) => failOverOne(family, { lost: [US], confirm: failedOver.confirm }))
   unreachable.setLost(AP)
   const families = [await unreachable.run(readStatus), await failedOver.run(readStatus)]
-  expect(commandsIn(mostUrgentStep(byUrgency(families)))).toEqual([
+  expect(mostUrgentSteps(byUrgency(families)).flatMap(commandsIn)).toEqual([
     `lockstep dr failover payments --lost ${AP}`,
   ])
 })

@@ -87,7 +87,6 @@ async function rotatedFamilies(clustersOf: Record<string, number[]>) {
   const names = Object.keys(clustersOf)
   const clusters = [US, EU, AP].map((region) => ({ region, hsms: 1 }))
   const { world, run, open } = manyFamilies(clustersOf, { clusters })
-  for (const Name of names) world.cloud.send(AP, 'CreateSecret', { Name })
   await run()
 
   function lose(name: string, lost: RegionName[]) {
