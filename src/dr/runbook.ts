@@ -14,6 +14,7 @@ import {
 import type { RegionName } from '../core/ids.js'
 import { isoTime } from '../core/io/clock.js'
 import type { Cluster } from '../core/model/cluster.js'
+import type { UtilityName } from '../core/model/utility.js'
 import { packagePath } from '../core/package-path.js'
 import { formatFlags } from '../core/steps/command.js'
 import type { GlobalFlags } from '../core/steps/global-flags.js'
@@ -80,8 +81,7 @@ export async function buildRunbook(
     otherLosses,
     alone: listNames(families.filter(({ regions }) => regions.length === 1)),
     withCmu: listNames(families.filter(({ listsKeys }) => !listsKeys)),
-    // The template has a section for each utility, under its name.
-    utilities: distinct(families.map(({ utility }) => ({ [utility]: true, utility }))),
+    utilities: distinct(families.map(({ utility }) => utilitySections(utility))),
     hasCold: families.some(({ hasCold }) => hasCold),
     clusterRows,
     coldRows: clusterRows.filter(({ kind }) => kind === 'cold'),
@@ -100,6 +100,11 @@ function readTemplate(name: string): string {
   return readFileSync(packagePath(`templates/${name}.md`), 'utf8')
 }
 
+/** Returns which of the template's sections about a utility to show. */
+function utilitySections(utility: UtilityName): Record<UtilityName, boolean> {
+  return { cmu: utility === 'cmu', 'cloudhsm-cli': utility === 'cloudhsm-cli' }
+}
+
 /** Collects the values that the template uses for one family. */
 async function collectFamilyFacts(family: FamilyContext) {
   const { settings } = family
@@ -111,8 +116,7 @@ async function collectFamilyFacts(family: FamilyContext) {
     family: settings.name,
     simulated: await family.aws.isSimulated(family.scopeOf(clusters[0].region)),
     utility,
-    // The template has a section for each utility, under its name.
-    [utility]: true,
+    ...utilitySections(utility),
     listsKeys: capabilitiesOf(utility).listsKeys,
     regions,
     members,
@@ -152,21 +156,41 @@ function regionsByImportance(families: readonly FamilyContext[]): RegionName[] {
  */
 function describeLoss(lost: RegionName, families: readonly FamilyFacts[], isAll: boolean) {
   const affected = families.filter(({ regions }) => regions.includes(lost) && regions.length > 1)
-  const groups = isAll ? [affected] : affected.map((facts) => [facts])
-  const targets = groups.map((group) => ({
-    target: isAll ? '--all' : group[0]?.family,
-    start: distinct(group.flatMap((facts) => findColdRegionToStart(facts, lost) ?? [])).join(','),
-  }))
   const starting = affected.filter((facts) => findColdRegionToStart(facts, lost) !== undefined)
   return {
     lost,
-    targets,
+    targets: describeTargets(affected, isAll, (facts) => findColdRegionToStart(facts, lost) ?? []),
     starting: listNames(starting),
+    // While a family needs its last Region, `--all` may start only that.
+    spareStarts: describeTargets(affected, isAll && starting.length === 0, (facts) =>
+      spareColdRegions(facts, lost),
+    ).filter(({ start }) => start !== ''),
     affectedPairs: describeHostPairs(families, isAll).filter(({ main }) => main === lost),
     hasThirdRegion: affected.some(({ regions }) => regions.length > 2),
     hasOtherCold: affected.some(({ hasCold, regions }) => hasCold && regions.length > 2),
     copiesKeys: affected.some(({ listsKeys }) => listsKeys),
   }
+}
+
+/** Returns the argument and the `--start` of one command with `--all`, or of one for each family. */
+function describeTargets(
+  families: readonly FamilyFacts[],
+  isAll: boolean,
+  regionsToStart: (facts: FamilyFacts) => RegionName | RegionName[],
+) {
+  const groups = isAll ? [families] : families.map((facts) => [facts])
+  return groups.map((group) => ({
+    target: isAll ? '--all' : group[0]?.family,
+    start: distinct(group.flatMap(regionsToStart)).join(','),
+  }))
+}
+
+/** Returns the Regions of the cold clusters that a family can do without after this loss. */
+function spareColdRegions(facts: FamilyFacts, lost: RegionName): RegionName[] {
+  const needed = findColdRegionToStart(facts, lost)
+  return facts.members
+    .filter(({ role, region }) => role === 'cold' && region !== lost && region !== needed)
+    .map(({ region }) => region)
 }
 
 /**
@@ -252,7 +276,7 @@ function describeAdminSecrets({ settings }: FamilyContext) {
       const { id, region } = parseSecretSource(value)
       return {
         id: shellQuote(id),
-        region,
+        region: region ?? null,
         clusters: formatList(sharing.map(({ clusterId }) => clusterId)),
       }
     },

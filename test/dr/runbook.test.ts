@@ -1,12 +1,16 @@
-import { describe, expect, test } from '@jest/globals'
+import { readdirSync, readFileSync } from 'node:fs'
+import { describe, expect, jest, test } from '@jest/globals'
+import Mustache from 'mustache'
 import { renderRunbookPage } from '../../src/cli/views/runbook-page.js'
 import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import { expectScreen } from '../assertions/screens.js'
+import { projectPath } from '../harness/project.js'
 import { AP, EU, settingsOf, US, USER } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 import { World } from '../world/world.js'
+import { operateFleet, type Standbys } from './fleet-operator.js'
 import { COLD, TWO_BY_TWO } from './outage-steps.js'
 
 function runbookOf(family: FamilyContext): Promise<string> {
@@ -58,12 +62,7 @@ describe('dr runbook', () => {
   })
 
   test('the first page and the drill name the role for recovery if the clusters have roles', async () => {
-    const [source, ...cold] = settingsOf(COLD).members
-    const roleArn = 'arn:aws:iam::111122223333:role/lockstep-rotate'
-    const world = new World({
-      ...COLD,
-      settings: { members: [source, ...cold.map((cluster) => ({ ...cluster, roleArn }))] },
-    })
+    const world = worldWithRole()
     const parts = (await world.run(runbookOf)).split('\n## ')
     for (const part of [parts[1], parts.at(-1)])
       expect(part).toContain('--role-name lockstep-recovery')
@@ -82,4 +81,57 @@ describe('dr runbook', () => {
     expect(runbook).toContain(`changePswd CU ${USER} -hpswd`)
     expect(runbook).not.toMatch(/cloudhsm-cli|--keys/)
   })
+
+  test('the first page counts its steps, and has the keys of CMU before the failback', async () => {
+    const [page = ''] = (await new World({ utility: 'cmu' }).run(runbookOf)).split('\n---\n')
+    expect(page.match(/^\d+(?=\. )/gm)?.join('')).toBe('123456789')
+    expect(page).toMatch(/copy the keys of payments yourself.*lockstep dr failback/s)
+  })
+
+  test.each<[Standbys, string[]]>([
+    [{ a: ['warm', 'cold'], b: ['warm', 'cold'] }, ['--all', '--all']],
+    [{ a: ['warm', 'cold'], b: ['cold'], c: ['warm'] }, ['--all', 'a']],
+    [{ a: ['cold'], b: ['warm'] }, ['--all']],
+  ])('the drill tries every standby of %j', async (standbys, targets) => {
+    const fleet = await operateFleet(standbys, 'own')
+    const [, drill = ''] = (await runbookOfAll(fleet)).split(/^## 6|^### Without peering/m)
+    const lines = drill.match(/(?<=^lockstep )dr failover.*/gm) ?? []
+    expect(lines.map((line) => line.split(' ')[2])).toEqual(targets)
+    for (const line of lines) await fleet.enter(line)
+    for (const [name, { length }] of Object.entries(standbys))
+      expect(fleet.workingStandbys(name)).toHaveLength(length)
+  })
+
+  test('every value that the templates use is supplied', async () => {
+    // Mustache takes a missing value for false, and silently leaves its section out.
+    using lookup = jest.spyOn(Mustache.Context.prototype, 'lookup')
+    await new World({ ...COLD, utility: 'cmu' }).run(runbookOf)
+    await worldWithRole().run(runbookOf)
+    await runbookOfAll(await operateFleet({ a: ['warm', 'cold'], b: ['cold'] }))
+    const names = lookup.mock.calls.map(([name]) => name)
+    expect(names.filter((_, at) => lookup.mock.results[at]?.value === undefined)).toEqual([])
+
+    // If this fails, add a runbook above that has the section with the new value.
+    const used = readdirSync(projectPath('templates')).flatMap(
+      (file) =>
+        readFileSync(projectPath('templates', file), 'utf8').match(/(?<={{[#^]?)\w[^}]*/g) ?? [],
+    )
+    expect(used.filter((name) => !names.includes(name))).toEqual([])
+  })
 })
+
+/** Returns a world whose cold cluster has a role. */
+function worldWithRole(): World {
+  const [source, ...cold] = settingsOf(COLD).members
+  const roleArn = 'arn:aws:iam::111122223333:role/lockstep-rotate'
+  return new World({
+    ...COLD,
+    settings: { members: [source, ...cold.map((cluster) => ({ ...cluster, roleArn }))] },
+  })
+}
+
+function runbookOfAll({ world, names, open }: Awaited<ReturnType<typeof operateFleet>>) {
+  return world.run(async (family) =>
+    buildRunbook((await open(family, names)).opened, { isAll: true, globalFlags: NO_GLOBAL_FLAGS }),
+  )
+}

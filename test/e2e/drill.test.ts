@@ -73,6 +73,31 @@ test.each([
   )
 })
 
+test.each([
+  ['succeeds', 0],
+  ['fails', 6],
+])("the guide's script fails back and updates the standby after a failover that %s", async (_, exitCode) => {
+  await using fleet = await simulate(await fleetWithOnly(C))
+  const host = { env: fleet.env, cwd: fleet.dir }
+  const payments = { ...FAMILY, ...STANDBYS.cold.settings }
+  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify({ families: { payments } }))
+  await runOnFleet(host, 'rotate:start --yes')
+  await fleet.fault('extra-key', '--region', US, '--user', 'CU:app_crypto')
+
+  const [block] = blocksAfter(
+    'Script a cold drill',
+    sectionOf('Prepare', 'docs/disaster-recovery.md'),
+  )
+  const script = `lockstep() { "$NODE" "$PROGRAM" "$@" || return; [ "$2" != failover ] || return ${exitCode}; }\n${block}`
+  const env = { ...fleet.env, NODE: process.execPath, PROGRAM: projectPath('bin/run.js') }
+  expect(await spawnProgram('bash', ['-c', script], { ...host, env }).ended).toMatchObject({
+    exitCode,
+  })
+  expect(await clusterOfEachHsm(fleet)).toEqual([A, A, C, C])
+  // A family isn't ready while it's failed over, or a cluster lacks a key.
+  expect(await runOnFleet(host, 'check')).toMatchObject({ exitCode: 0 })
+})
+
 testWith(
   'aws',
   "the runbook's quarterly check and drill work on two hosts without peering",

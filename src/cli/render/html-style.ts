@@ -79,6 +79,10 @@ h3 { margin: 1rem 0 .3rem; font-size: 1rem; }
 .runbook :is(p, li, td) > code { display: inline-block; }
 .runbook hr { margin: 2.5rem 0 0; }
 .runbook ul { padding-left: 1.5rem; list-style: disc; }
+.runbook ol { padding-left: 1.8rem; }
+.runbook li > ul { margin: 0; }
+.runbook :is(h3, pre) + ol > li { margin-bottom: .35rem; }
+.runbook ol + pre { margin-left: 1.8rem; }
 
 @media print {
   @page {
