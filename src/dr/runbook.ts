@@ -157,12 +157,14 @@ function regionsByImportance(families: readonly FamilyContext[]): RegionName[] {
 function describeLoss(lost: RegionName, families: readonly FamilyFacts[], isAll: boolean) {
   const affected = families.filter(({ regions }) => regions.includes(lost) && regions.length > 1)
   const starting = affected.filter((facts) => findColdRegionToStart(facts, lost) !== undefined)
+  // `--all` may start only last Regions if there are any, and fails where a family has only backups.
+  const canStartAllSpares =
+    starting.length === 0 && affected.every(({ rows }) => rows.every(({ clusterId }) => clusterId))
   return {
     lost,
     targets: describeTargets(affected, isAll, (facts) => findColdRegionToStart(facts, lost) ?? []),
     starting: listNames(starting),
-    // While a family needs its last Region, `--all` may start only that.
-    spareStarts: describeTargets(affected, isAll && starting.length === 0, (facts) =>
+    spareStarts: describeTargets(affected, isAll && canStartAllSpares, (facts) =>
       spareColdRegions(facts, lost),
     ).filter(({ start }) => start !== ''),
     affectedPairs: describeHostPairs(families, isAll).filter(({ main }) => main === lost),

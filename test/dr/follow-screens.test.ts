@@ -77,6 +77,23 @@ describe('--all --start', () => {
     expect(workingStandbys('b')).toContain(AP)
   })
 
+  test("starts no spare while another family's settings have a mistake", async () => {
+    const { world, open } = await operateFleet(FLEETS.both)
+    const request = { lost: [US], start: [AP], all: true, confirm: world.confirm }
+    await world.run(async (family) =>
+      failOver(await open(family, ['a', 'mistaken'], skipping(US)), request),
+    )
+    expect(world.hsms.in(AP)).toEqual([])
+  })
+
+  test("stays in the advice for a family whose warm standby doesn't answer", async () => {
+    const { world, enter } = await operateFleet(FLEETS['mixed, cold first'], 'own')
+    world.setLost(EU)
+    expect(advisedIn(await enter(`${FAIL_OVER} --start ${AP}`))).toEqual([
+      `dr failover b --lost ${US} --lost ${EU} --start ${AP}`,
+    ])
+  })
+
   test("goes on for the others if one family's start can't be planned", async () => {
     const { world, names, open, workingStandbys } = await operateFleet(
       FLEETS['cold in two Regions'],
@@ -117,6 +134,15 @@ describe.each(['status', 'check'])('the advice of %s', (command) => {
       // Two Regions seem lost, so this host may only lack a route.
       `dr failover b --lost ${US} --lost ${EU}`,
     ])
+  })
+
+  test("isn't hidden by a family that has no standby", async () => {
+    const { world, enter } = await operateFleet({ a: ['cold'], b: [] })
+    world.setLost(US)
+    for (const line of [command, FAIL_OVER, command])
+      expect(advisedIn(await enter(line))).toEqual([
+        expect.stringContaining(`--lost ${US} --start ${AP}`),
+      ])
   })
 
   test('has no --start while a warm standby is left', async () => {

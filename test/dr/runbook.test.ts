@@ -88,6 +88,11 @@ describe('dr runbook', () => {
     expect(page).toMatch(/copy the keys of payments yourself.*lockstep dr failback/s)
   })
 
+  test('without a secret, the first page delivers the password before applications start', async () => {
+    const runbook = await new World({ secrets: 'none' }).run(runbookOf)
+    expect(runbook).toMatch(/^7\. .*`password get`.*start any applications/m)
+  })
+
   test.each<[Standbys, string[]]>([
     [{ a: ['warm', 'cold'], b: ['warm', 'cold'] }, ['--all', '--all']],
     [{ a: ['warm', 'cold'], b: ['cold'], c: ['warm'] }, ['--all', 'a']],

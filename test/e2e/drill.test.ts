@@ -74,9 +74,8 @@ test.each([
 })
 
 test.each([
-  ['succeeds', 0],
-  ['fails', 6],
-])("the guide's script fails back and updates the standby after a failover that %s", async (_, exitCode) => {
+  0, 6,
+])("the guide's script fails back and updates the standby after a failover that exits with %i", async (exitCode) => {
   await using fleet = await simulate(await fleetWithOnly(C))
   const host = { env: fleet.env, cwd: fleet.dir }
   const payments = { ...FAMILY, ...STANDBYS.cold.settings }

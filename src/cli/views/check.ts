@@ -176,6 +176,9 @@ export function reasonOf({ state, findings }: FamilyCheck): string {
 export function worstLast(families: readonly FamilyCheck[]): FamilyCheck[] {
   const states = Object.keys(READINESS)
   function rankOf({ state, regions, findings, outage }: FamilyCheck): number {
+    // A family without a standby can only wait for its Region, and must not hide the others' failover.
+    if (regions.length === 1 && regions[0]?.condition === 'unreachable')
+      return states.indexOf('unknown') - 0.5
     const isInUse = findings.some(({ code }) => code === 'IN_USE')
     const isDown = regions.some(({ stopped, works }) => stopped || (outage && works === false))
     return isDown && !isInUse ? states.length : states.indexOf(state)

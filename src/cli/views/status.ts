@@ -115,9 +115,10 @@ function subjectOf(families: readonly Status[]): string {
 /** Sorts families so that the one whose step is the most urgent comes last. */
 export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[] {
   const order = ['current', ...STATES_WORST_FIRST.toReversed()]
-  // A failback can wait, but not a Region that may have just been lost.
-  const rankOf = ({ state, outage }: Status) =>
-    order.indexOf(state) + (outage || state === 'unknown' ? order.length : 0)
+  // A failback can wait, but not a Region that may have just been lost, if a standby can take over.
+  const rankOf = ({ state, outage, regions }: Status) =>
+    order.indexOf(state) +
+    (outage || (state === 'unknown' && regions.length > 1) ? order.length : 0)
   return families.toSorted((a, b) => rankOf(a) - rankOf(b))
 }
 

@@ -33,7 +33,7 @@ export default class DrFailover extends ChangeCommand {
     }),
     start: regionFlag({
       summary:
-        "Create two HSMs in this Region's cold cluster; with --all, if it's some families' last Region, only for those",
+        "Create two HSMs in this Region's cold cluster; with --all, if some families have nothing else left, only in theirs",
       multiple: true,
       delimiter: ',',
     }),

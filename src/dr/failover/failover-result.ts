@@ -162,7 +162,7 @@ function notesOnOmittedStart(run: FamilyFailover): Finding[] {
     'FAILED_OVER',
     run.skip.lost.length === 0
       ? `Didn't start ${names}, since --start is only for families that have lost a Region`
-      : `Didn't start ${names}, since another Region is left. To start it, use --start with the family's name instead of --all.`,
+      : `Didn't start or set up ${names}, since families with nothing else left come first. To do so, use --start with the family's name instead of --all.`,
   )
   return notes.all
 }
@@ -234,8 +234,10 @@ function stepFacts(
   const newUser = findings.find(({ code }) => code === 'USER_CREATED')
   const lacksKeys = findings.some(({ code }) => code === 'KEYS_MISSING')
   const suggested = findRegionToStart(run)
-  const start = suggested ? [suggested] : run.regionsToStart
-  const isUnstarted = suggested !== undefined || run.startPlans.length > run.startResults.length
+  const added = suggested ? [suggested] : []
+  const isUnstarted = run.startPlans.length > run.startResults.length
+  const requested = requestedRegions(run, request.start).map(({ name }) => name)
+  const start = [...new Set([...requested, ...added])]
   return {
     observations: observationsOfChecks(checked),
     requiredChanges: requiredChangesOf(findings),
@@ -246,7 +248,7 @@ function stepFacts(
         error === null &&
         (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
       newUserRemedy: lacksKeys ? null : newUser?.remedy,
-      startable: isUnstarted && !needsCluster ? start : [],
+      startable: needsCluster ? [] : [...added, ...(isUnstarted ? run.regionsToStart : [])],
       rerunFlags: {
         lost: [...new Set([...request.lost, ...skip.lost])],
         start,

@@ -13,7 +13,7 @@ import { planBatch } from '../../rotation/batch-plan.js'
 import { type ClusterStartResult, startCluster } from './cold-start.js'
 import { concludeFailover, type FailoverResult } from './failover-result.js'
 import { type FailoverRequest, FamilyFailover } from './family-failover.js'
-import { requireStartable } from './start-plan.js'
+import { findLastRegion, requireStartable } from './start-plan.js'
 
 /**
  * Finds out which Regions work without the lost ones, and repairs those that are stopped or refuse
@@ -42,7 +42,12 @@ export async function failOver(
     return runs.find((run) => run.family === family)
   }
 
-  await settleAll(runs.map((run) => run.planStarts(runs)))
+  // Spare clusters would compete with a family's last Region for AWS's quota of HSMs, and for the
+  // admin of a shared cluster. A family whose settings have a mistake may need its last Region too.
+  const onlyLast =
+    families.opened.length < families.names.length ||
+    runs.some((run) => findLastRegion(run, request.start))
+  await settleAll(runs.map((run) => run.planStarts(onlyLast)))
   const batch = await planBatch(families, async (family) => runOf(family)?.planRepair() ?? null)
   const starts = runs.flatMap((run) => run.startPlans)
   const isConfirmed =

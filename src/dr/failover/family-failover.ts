@@ -144,10 +144,10 @@ export class FamilyFailover {
 
   /**
    * Chooses the cold Regions to start, and plans that. An error counts as a failed repair.
-   * @param runs the failovers of all families, since the choice depends on what the others have left
+   * @param onlyLast see `chooseRegionsToStart`
    */
-  async planStarts(runs: readonly FamilyFailover[]): Promise<void> {
-    const chosen = chooseRegionsToStart(this, runs, this.request)
+  async planStarts(onlyLast: boolean): Promise<void> {
+    const chosen = chooseRegionsToStart(this, this.request, onlyLast)
     this.regionsToStart = chosen.map(({ name }) => name)
     for (const health of chosen) {
       const plans = await catchExpected(planStart(health, await this.#listBackups(health)))

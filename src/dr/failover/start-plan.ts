@@ -57,24 +57,20 @@ interface CheckedFamily {
 }
 
 /**
- * Returns those of a family's remaining Regions that `--start` applies to.
- *
- * With `--all`, a family must have lost a Region, or no failback would mention its new HSMs. And if
- * `--start` names any family's last Region, only last Regions start. The others would compete for
- * AWS's quota of HSMs, and for the admin of a shared cluster.
+ * Returns those of a family's remaining Regions that `--start` applies to. With `--all`, a family
+ * must have lost a Region, or no failback would mention its new HSMs.
  *
  * If families share a cold cluster, only those for which it's started get their password set there.
  * The others need another failover.
- * @param families all families of the command, including this one
+ * @param onlyLast whether `--all` starts only a Region that is all that the family has left
  */
 export function chooseRegionsToStart(
   family: CheckedFamily,
-  families: readonly CheckedFamily[],
   { start = [], all }: { readonly start?: readonly RegionName[]; readonly all?: boolean },
+  onlyLast: boolean,
 ): RegionHealth[] {
   if (all && family.skip.lost.length === 0) return []
-  if (!all || !families.some((other) => findLastRegion(other, start)))
-    return requestedRegions(family, start)
+  if (!all || !onlyLast) return requestedRegions(family, start)
   const last = findLastRegion(family, start)
   return last ? [last] : []
 }
@@ -90,9 +86,9 @@ export function requestedRegions(
 }
 
 /** Returns one Region of `--start` if the family's loss has left it no HSMs anywhere else. */
-function findLastRegion(
+export function findLastRegion(
   family: CheckedFamily,
-  start: readonly RegionName[],
+  start: readonly RegionName[] = [],
 ): RegionHealth | undefined {
   const candidates = requestedRegions(family, start)
   const chosen =

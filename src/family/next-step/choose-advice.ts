@@ -122,9 +122,11 @@ function adviceForUnreachableRegion(inputs: AdviceInputs): Advice | null {
     }
   }
   const isLeftover = lost.every((name) => isLeftoverStandby(inputs, name))
+  const action = failoverFrom(inputs, lost)
+  const ifLost = action.start ? 'if-lost-and-cold' : 'if-lost'
   return {
-    action: failoverFrom(inputs, lost),
-    reason: { type: isLeftover ? 'leftover-standby' : 'if-lost', names: lost },
+    action,
+    reason: { type: isLeftover ? 'leftover-standby' : ifLost, names: lost },
     alternative: ifNotLost,
   }
 }

@@ -47,9 +47,9 @@ export function adviseFailback(inputs: AdviceInputs): ChangeAdvice {
 
 /**
  * Advises giving a cold cluster its HSMs: one that has only the first, or any if no cluster runs.
- * Returns null if there is no such cluster.
+ * The last choice is a Region that has only backups. Returns null if there is nothing to start.
  */
-export function adviceForColdCluster({ skip, status }: AdviceInputs): Advice | null {
+export function adviceForColdCluster({ family, skip, status }: AdviceInputs): Advice | null {
   const clusters = status.regions.flatMap(({ region, clusters }) =>
     clusters.map(({ role, hsms }) => ({ region, role, count: hsms.length })),
   )
@@ -57,8 +57,12 @@ export function adviceForColdCluster({ skip, status }: AdviceInputs): Advice | n
   const cluster = clusters.find(
     ({ role, count }) => role === 'cold' && count < DESIRED_HSMS && (count > 0 || isAllCold),
   )
-  if (cluster === undefined) return null
-  const start = [cluster.region]
+  const withBackups = family.settings.backupRegions.find(
+    ({ region }) => !skip.lost.includes(region),
+  )
+  const chosen = cluster ?? (isColdOutside(status, skip.lost) ? withBackups : undefined)
+  if (chosen === undefined) return null
+  const start = [chosen.region]
   const startsLastRegion = isColdOutside(status, [...skip.lost, ...start])
   return {
     action: {

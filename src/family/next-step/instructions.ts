@@ -4,6 +4,8 @@ import { formatList, uncapitalize } from '../../core/text/format.js'
 
 const CHECK_NETWORK = "No Region answers, so check this host's network and HTTPS_PROXY first."
 const TYPE_SECRETS_PASSWORD = 'If you have changed the secret on purpose, type its password:'
+/** A failover asks nothing unless it must change an HSM, so its step says what it does. */
+const FAILOVER_EFFECTS = 'That puts scheduled rotations on hold, and --out FILE keeps a record:'
 
 /** The sentence for each reason that needs no details. */
 const SENTENCES = {
@@ -88,6 +90,7 @@ export type Reason =
   | Named<'new-clusters' | 'keys-by-hand'>
   | Named<
       | 'if-lost'
+      | 'if-lost-and-cold'
       | 'if-also-lost'
       | 'if-no-route'
       | 'serving-regions-unreachable'
@@ -144,8 +147,9 @@ function formatReason(reason: Reason): string {
   const itOrThem = reason.names.length > 1 ? 'them' : 'it'
   switch (reason.type) {
     case 'if-lost':
-      // A failover asks nothing unless it must change an HSM, so its step says what it does.
-      return `If you have lost ${names}, fail over. That puts scheduled rotations on hold, and --out FILE keeps a record:`
+      return `If you have lost ${names}, fail over. ${FAILOVER_EFFECTS}`
+    case 'if-lost-and-cold':
+      return `If you have lost ${names}, fail over, and start the cold standby. ${FAILOVER_EFFECTS}`
     case 'if-also-lost':
       // It offers no command with the Regions swapped, which would do harm after a real second loss.
       return `Check which Regions you have named in --lost. If you have lost ${names} too, fail over from there as well:`

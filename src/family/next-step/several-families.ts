@@ -28,7 +28,7 @@ export function mostUrgentSteps(families: readonly FamilyStep[]): Step[] {
 }
 
 /**
- * Returns every family's failover, or else every family's failback, with the most urgent first. A
+ * Returns the failovers or the failbacks that cover every family, with the most urgent first. A
  * command that names its family says nothing about the others, so this screen must have them all.
  * If a family has to start its last Region, it's the failovers.
  */

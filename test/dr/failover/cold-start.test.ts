@@ -8,6 +8,7 @@ import type { Credential } from '../../../src/core/model/password.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import type { FailoverRequest } from '../../../src/dr/failover/family-failover.js'
 import type { StartPlan } from '../../../src/dr/failover/start-plan.js'
+import { readStatus } from '../../../src/status/status-report.js'
 import { errorOf } from '../../assertions/errors.js'
 import { commandsIn, expectScreen, stepText } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
@@ -317,6 +318,8 @@ describe('dr failover --start', () => {
     expect(result.outcome).toBe('partial')
     const screen = renderResults([result], failoverView())
     expectScreen('failover-backups.txt', screen)
+    world.setLost(US)
+    expect((await world.run(readStatus)).next?.command).toMatchObject({ flags: { start: [EU] } })
   })
 
   test("is a usage error for a Region that isn't cold", async () => {
