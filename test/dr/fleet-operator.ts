@@ -78,16 +78,14 @@ export async function operateFleet(standbys: Standbys, clusters: 'shared' | 'own
 
   /**
    * Enters a line, and then each command of this name that its screen advises. Like a person, it then
-   * reads only the last screen, and goes on from there. Returns the lines that it was advised.
+   * reads only the last screen, and goes on from there.
    */
-  async function follow(line: string, command: 'dr failover' | 'dr failback'): Promise<string[]> {
-    const entered: string[] = []
+  async function follow(line: string, command: 'dr failover' | 'dr failback'): Promise<void> {
     let screen = await enter(line)
     for (let count = 0; count < MAX_SCREENS; count++) {
       const lines = advisedIn(screen).filter((advised) => advised.startsWith(command))
-      if (lines.length === 0) return entered
+      if (lines.length === 0) return
       for (const advised of lines) screen = await enter(advised)
-      entered.push(...lines)
     }
     throw new Error(`The advice doesn't end:\n${screen}`)
   }

@@ -51,10 +51,7 @@ describe('dr runbook', () => {
   test('the runbook leaves out the keys only of a family that may lack peering', async () => {
     const clusters = [...TWO_BY_TWO, { region: AP, hsms: 0 }]
     const { world, open } = manyFamilies({ cards: [0, 1], ledger: [0, 2] }, { clusters })
-    const runbook = await world.run(async (family) => {
-      const { opened } = await open(family, ['cards', 'ledger'])
-      return buildRunbook(opened, { isAll: true, globalFlags: NO_GLOBAL_FLAGS })
-    })
+    const runbook = await runbookOfAll({ world, open, names: ['cards', 'ledger'] })
     expect(runbook.split('\n---\n')[0]).toContain(`dr failover ledger --lost ${US} --start ${AP}`)
     expect(new Set(runbook.match(/dr failback \S+ --no-keys/g))).toEqual(
       new Set(['dr failback ledger --no-keys']),
@@ -135,7 +132,11 @@ function worldWithRole(): World {
   })
 }
 
-function runbookOfAll({ world, names, open }: Awaited<ReturnType<typeof operateFleet>>) {
+function runbookOfAll({
+  world,
+  names,
+  open,
+}: Pick<ReturnType<typeof manyFamilies>, 'world' | 'open'> & { names: string[] }) {
   return world.run(async (family) =>
     buildRunbook((await open(family, names)).opened, { isAll: true, globalFlags: NO_GLOBAL_FLAGS }),
   )
