@@ -5,7 +5,6 @@ import type { CommandResult } from '../family/results/command-result.js'
 import type { Findings } from '../family/results/findings.js'
 import type { FamilySettings } from '../family/settings/settings.js'
 import type { UnfinishedChangeKind } from '../family/state/document.js'
-import type { ChangeResult } from '../rotation/model/change.js'
 
 /**
  * The result of a failover or a failback. It's `partial` if a Region doesn't work or isn't ready.
@@ -15,8 +14,6 @@ export interface RecoveryResult extends CommandResult {
   readonly lost: readonly RegionName[]
   /** The kind of change that the command has found unfinished, if any. */
   readonly interrupted: UnfinishedChangeKind | null
-  /** The result of the change. Null if none was needed, or if `error` kept it from starting. */
-  readonly change: ChangeResult | null
   /** The Regions that the run reports on. Empty if it ended before checking them. */
   readonly regions: readonly RecoveredRegion[]
 }

@@ -58,13 +58,14 @@ export function failoverView(verbose = false): ResultView<FailoverResult> {
         ...warnings(...describeRestoredKeys(regions)),
       ]
     },
-    firstSteps: ({ needsCluster, regions, findings, change }) => [
+    firstSteps: ({ needsCluster, regions, findings, changes }) => [
+      ...changes.flatMap(({ delivery }) => delivery ?? []),
       ...(needsCluster || verbose ? regions.flatMap(({ create }) => create) : []),
       // This note says that applications need a password which no secret gives them.
       ...findings.flatMap(
         ({ code, severity, remedy }) => (code === 'BEHIND' && severity === 'note' && remedy) || [],
       ),
-      ...(change ? stepsToStart(change) : []),
+      ...changes.flatMap(stepsToStart),
     ],
   }
 }

@@ -47,6 +47,8 @@ export interface FailbackRequest extends ChangeRequest, RepairOptions, FailbackK
 
 /** The result of a failback. It's `up-to-date` for a family that wasn't failed over. */
 export interface FailbackResult extends RecoveryResult {
+  /** The result of the change. Null if none was needed, or if `error` kept it from starting. */
+  readonly change: ChangeResult | null
   /** Whether the family is no longer failed over. Even then, a Region may still be behind. */
   readonly isOver: boolean
   /** The Regions that this run has brought back. Empty if it has paused. */

@@ -21,7 +21,7 @@ import {
   sortBySeverity,
   withNextStep,
 } from '../../family/results/findings.js'
-import { isChangeResult } from '../../rotation/model/change.js'
+import { type ChangeResult, isChangeResult } from '../../rotation/model/change.js'
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import type { FamilyFailover } from './family-failover.js'
 import type { OutageWrite } from './record-outage.js'
@@ -34,6 +34,8 @@ import { requestedRegions } from './start-plan.js'
  */
 export interface FailoverResult extends RecoveryResult {
   readonly regions: readonly RemainingRegion[]
+  /** The repair of the running Regions, and then that of the started ones, as far as they began. */
+  readonly changes: readonly ChangeResult[]
   /** Whether a person has to create a cluster, with the commands in a Region's `create`. */
   readonly needsCluster: boolean
   /** Whether the family has a schedule, which the recorded outage now holds. */
@@ -60,7 +62,6 @@ export function concludeFailover(run: FamilyFailover): FailoverResult {
   )
   const changed =
     repairs.some((repair) => repair.changed) || startResults.some(({ hasSent }) => hasSent)
-  const change = repairs.findLast(isChangeResult) ?? null
   const error = [...repairs, ...startResults].find((result) => result.error)?.error ?? null
   const failover = {
     family: family.settings.name,
@@ -81,8 +82,7 @@ export function concludeFailover(run: FamilyFailover): FailoverResult {
       ...notesOnOmittedStart(run),
       ...failoverNotes(run),
     ],
-    change,
-    delivery: change?.delivery,
+    changes: repairs.filter(isChangeResult),
   }
   const next = nextStep(family, readableRegionsByName(checked), skip, stepFacts(run, failover))
   return { ...failover, findings: withNextStep(failover.findings, next), next }
@@ -219,13 +219,13 @@ function hasOpenOutage({ outageWrites, checked }: FamilyFailover): boolean {
 /** Collects the facts from which the next step is chosen. */
 function stepFacts(
   run: FamilyFailover,
-  { outcome, error, findings, change, needsCluster }: Omit<FailoverResult, 'next'>,
+  { outcome, error, findings, changes, needsCluster }: Omit<FailoverResult, 'next'>,
 ): RunFacts {
   const { skip, request, checked } = run
   const brokenRegions = checked.filter(needsRepair)
   // A repair that has ended leaves a Region broken if its state has no password to set.
   const wasLeftAlone =
-    change?.outcome === 'partial' &&
+    changes.at(-1)?.outcome === 'partial' &&
     brokenRegions.some(
       (health) =>
         (isStoppedOrOwesAfterChange(health) && !run.family.settings.hasMisplacedAfterChange) ||

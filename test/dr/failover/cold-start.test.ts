@@ -10,7 +10,7 @@ import type { FailoverRequest } from '../../../src/dr/failover/family-failover.j
 import type { StartPlan } from '../../../src/dr/failover/start-plan.js'
 import { readStatus } from '../../../src/status/status-report.js'
 import { errorOf } from '../../assertions/errors.js'
-import { commandsIn, expectScreen, stepText } from '../../assertions/screens.js'
+import { commandsIn, expectScreen, stepText, textOf } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
 import { callNumbers } from '../../world/each-call.js'
 import {
@@ -310,6 +310,19 @@ describe('dr failover --start', () => {
     expect((await startFailover(world, { all: true }).result()).outcome).toBe('done')
     expect(world.hsms.in(B)).toHaveLength(2)
     expect(world.acceptsPublished(EU)).toBe(true)
+  })
+
+  test('keeps the steps for a running standby that it has repaired first', async () => {
+    const world = await rotatedWorld({
+      keys: COLD.keys,
+      clusters: [...(COLD.clusters ?? []), { region: AP, hsms: 1 }],
+      secrets: 'none',
+    })
+    world.applications.stop(AP)
+    world.hsms.setPassword(USER, FIRST_PASSWORD, AP)
+    const screen = textOf(renderResults([await startFailover(world).result()], failoverView()))
+    expect(screen.match(/(?<=password get payments --region )\S+/g)).toEqual([AP, EU])
+    expect(screen).toContain(`start any stopped applications of payments in ${AP}`)
   })
 
   test("in a Region with only backups, prints the commands that create a cluster, and isn't done", async () => {
