@@ -145,6 +145,15 @@ describe.each(['status', 'check'])('the advice of %s', (command) => {
       ])
   })
 
+  test('fails over the others after one family was failed over by name', async () => {
+    const { world, enter, follow, names, isFailedOver } = await operateFleet(FLEETS.warm)
+    world.setLost(US)
+    await enter(`dr failover a --lost ${US}`)
+    await follow(command, 'dr failover')
+    expect(names.filter(isFailedOver)).toEqual(names)
+    expect(advisedIn(await enter(command))).toEqual(['dr failback --all'])
+  })
+
   test('has no --start while a warm standby is left', async () => {
     const { world, enter } = await operateFleet(FLEETS.both)
     world.setLost(US)

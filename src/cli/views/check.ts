@@ -171,17 +171,23 @@ export function reasonOf({ state, findings }: FamilyCheck): string {
 /**
  * Sorts the ready families first, and then those that aren't. Last come those with a Region that is
  * stopped, unless another run is still at work there. During an outage, that goes for any Region that
- * doesn't work, so that another family's failback can't hide its repair.
+ * doesn't work, and just before them come the families that have yet to fail over. That way, one
+ * family's failback can't hide another's repair or failover.
  */
 export function worstLast(families: readonly FamilyCheck[]): FamilyCheck[] {
   const states = Object.keys(READINESS)
+  const lost = families.flatMap(({ outage }) => outage?.lost ?? [])
   function rankOf({ state, regions, findings, outage }: FamilyCheck): number {
     // A family without a standby can only wait for its Region, and must not hide the others' failover.
     if (regions.length === 1 && regions[0]?.condition === 'unreachable')
       return states.indexOf('unknown') - 0.5
     const isInUse = findings.some(({ code }) => code === 'IN_USE')
     const isDown = regions.some(({ stopped, works }) => stopped || (outage && works === false))
-    return isDown && !isInUse ? states.length : states.indexOf(state)
+    if (isDown && !isInUse) return states.length + 1
+    const needsFailover = regions.some(
+      ({ region, condition }) => condition === 'unreachable' && lost.includes(region),
+    )
+    return needsFailover ? states.length : states.indexOf(state)
   }
   return families.toSorted((a, b) => rankOf(a) - rankOf(b))
 }
