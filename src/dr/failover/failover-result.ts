@@ -162,7 +162,7 @@ function notesOnOmittedStart(run: FamilyFailover): Finding[] {
     'FAILED_OVER',
     run.skip.lost.length === 0
       ? `Didn't start ${names}, since --start is only for families that have lost a Region`
-      : `Didn't start or set up ${names}, since other families may need HSMs first. Once they work, use --start with the family's name instead of --all.`,
+      : `Didn't start or set up ${names}, so that each family gets one Region first. After that, use --start with the family's name instead of --all, but still fail back with --all.`,
   )
   return notes.all
 }
