@@ -20,7 +20,7 @@ const TONES: Record<Finding['severity'], Tone> = {
 }
 
 /**
- * Returns a family's findings as problems. A screen has only one next step, so only `verbose` adds
+ * Returns a family's findings as problems. A screen has only the most urgent steps, so only `verbose` adds
  * their own remedies, and the details of notes.
  */
 export function problemsOf(

@@ -88,7 +88,7 @@ export interface FailoverAction {
   readonly lost: Names
   /** The cold Regions to start. */
   readonly start?: Names
-  /** Whether `start` is all that the family has left, so that it works nowhere until then. */
+  /** Whether `start` is all that the family has left. */
   readonly startsLastRegion?: boolean
   readonly skip?: Names
   /** Whether the command must name this family, although it would usually have `--all`. */

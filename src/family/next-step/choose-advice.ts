@@ -139,9 +139,11 @@ function failoverFrom(
   { family, status }: AdviceInputs,
   lost: readonly RegionName[],
 ): FailoverAction {
-  const only = lost.length === 1 ? lost[0] : undefined
-  const cold = only && isColdOutside(status, lost) && findColdRegionToStart(family.settings, only)
-  return { type: 'dr failover', lost, ...(cold && { start: [cold], startsLastRegion: true }) }
+  const action: FailoverAction = { type: 'dr failover', lost }
+  const [only] = lost.length === 1 ? lost : []
+  if (only === undefined || !isColdOutside(status, lost)) return action
+  const cold = findColdRegionToStart(family.settings, only)
+  return cold ? { ...action, start: [cold], startsLastRegion: true } : action
 }
 
 /**

@@ -34,6 +34,7 @@ export function mostUrgentSteps(families: readonly FamilyStep[]): Step[] {
  */
 function outageSteps(urgent: FamilyStep, families: readonly FamilyStep[]): Step[] {
   const isFailover = suggests(urgent, 'dr failover') || families.some(startsLastRegion)
+  // The sort is stable, so among equals, the family that was last on the screen comes first.
   const candidates = families
     .filter((family) => suggests(family, isFailover ? 'dr failover' : 'dr failback'))
     .sort((a, b) => urgencyOfStart(a) - urgencyOfStart(b))
@@ -41,7 +42,8 @@ function outageSteps(urgent: FamilyStep, families: readonly FamilyStep[]): Step[
   // One command with `--all` is enough.
   const chosen = distinctBy(candidates, (step) => (flagsOf(step)['all'] ? '--all' : step.family))
   const steps = chosen.flatMap(({ next }) => next ?? [])
-  // Between the commands, an "Or:" would seem to end them. So only the first one stays, at the end.
+  // Between the commands, an "Or:" would seem to end the list. So the most urgent step's "Or:" moves
+  // below the last command, and the others are dropped.
   return steps.map((step) => ({
     ...step,
     alternative: step === steps.at(-1) ? steps[0]?.alternative : undefined,
@@ -49,7 +51,7 @@ function outageSteps(urgent: FamilyStep, families: readonly FamilyStep[]): Step[
 }
 
 /**
- * Ranks the start of a last Region highest, since that family works nowhere until then. The start of
+ * Ranks the start of a last Region highest, since that family has nothing else left. The start of
  * one family's spare cluster ranks lowest, since it takes minutes.
  */
 function urgencyOfStart(family: FamilyStep): number {
