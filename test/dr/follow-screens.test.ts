@@ -3,6 +3,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { LockstepError } from '../../src/core/errors/errors.js'
 import { failOver } from '../../src/dr/failover/failover.js'
+import { readStatusReport } from '../../src/status/status-report.js'
 import { skipping } from '../harness/skip.js'
 import { AP, C, EU, FIRST_PASSWORD, US } from '../world/layout.js'
 import { advisedIn, operateFleet, type Standbys } from './fleet-operator.js'
@@ -122,8 +123,11 @@ describe.each(['status', 'check'])('the advice of %s', (command) => {
       'own',
     )
     world.setLost(US)
-    for (const line of [command, FAIL_OVER, command])
-      expect(advisedIn(await enter(line))).toEqual([`${FAIL_OVER} --start ${AP} --start ${EU}`])
+    for (const line of [command, FAIL_OVER, command]) {
+      const screen = await enter(line)
+      expect(advisedIn(screen)).toEqual([`${FAIL_OVER} --start ${AP} --start ${EU}`])
+      expect(screen).toContain(`this also starts ${AP}`)
+    }
   })
 
   test('names each family if they have lost different Regions, beginning with a last Region', async () => {
@@ -187,6 +191,33 @@ test('status says which family has no HSMs outside the lost Region, until it has
   expect(await warnings()).toEqual([`a has no HSMs outside ${US}`])
   await follow('status', 'dr failover')
   expect(await warnings()).toBeNull()
+})
+
+test('a host that reaches no Region says nothing about a lack of HSMs', async () => {
+  const { world, enter } = await operateFleet(FLEETS.cold)
+  for (const region of [US, AP]) world.setLost(region)
+  expect(await enter('status')).not.toContain('no HSMs')
+})
+
+test("another family's start isn't added to a failover that needs none", async () => {
+  const { world, open } = await operateFleet({ a: ['cold'], b: ['warm'] })
+  world.setLost(US)
+  const { families } = await world.run(async (family) =>
+    readStatusReport(await open(family, ['a', 'b'], skipping(), { isWholeFile: true })),
+  )
+  expect(families.map(({ next }) => next?.command)).toMatchObject([
+    { flags: { all: true, start: [AP] } },
+    { flags: { all: true, start: [] } },
+  ])
+})
+
+test("an unfinished failover puts a last Region's start before another family's second loss", async () => {
+  const { world, enter } = await operateFleet({ a: ['cold'], b: ['warm', 'cold'] }, 'own')
+  for (const region of [US, EU]) world.setLost(region)
+  expect(advisedIn(await enter(FAIL_OVER))).toEqual([
+    `dr failover a --lost ${US} --start ${AP}`,
+    `dr failover b --lost ${US} --lost ${EU}`,
+  ])
 })
 
 test('without a route, --no-keys is advised for each family that needs it, and for no other', async () => {

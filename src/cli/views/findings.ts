@@ -20,8 +20,8 @@ const TONES: Record<Finding['severity'], Tone> = {
 }
 
 /**
- * Returns a family's findings as problems. A screen has only the most urgent steps, so only `verbose` adds
- * their own remedies, and the details of notes.
+ * Returns a family's findings as problems. A screen has only the most urgent steps, so only
+ * `verbose` adds their own remedies, and the details of notes.
  */
 export function problemsOf(
   findings: readonly Finding[],

@@ -335,6 +335,16 @@ describe('dr failover --start', () => {
     expect((await world.run(readStatus)).next?.command).toMatchObject({ flags: { start: [EU] } })
   })
 
+  test("isn't advised for a Region with only backups that is lost too", async () => {
+    const world = await rotatedWorld({
+      clusters: [{ region: US, hsms: 1 }],
+      backupRegions: [EU, AP],
+    })
+    world.setLost(EU)
+    await startFailover(world, { lost: [US, EU], start: [] }).result()
+    expect((await world.run(readStatus)).next?.command).toMatchObject({ flags: { start: [AP] } })
+  })
+
   test("is a usage error for a Region that isn't cold", async () => {
     expect((await errorOf(startFailover(await rotatedWorld()).result())).code).toBe('USAGE')
   })
