@@ -45,7 +45,7 @@ describe('dr failover', () => {
     const world = new World({ secrets })
     await world.change(secrets === 'none' ? 'rotate' : 'repair')
     world.hsms.setPassword(ADMIN, OTHER_PASSWORD)
-    expect(await failOverFromSource(world)).toMatchObject({ outcome: 'done', change: null })
+    expect(await failOverFromSource(world)).toMatchObject({ outcome: 'done', changes: [] })
     expect(world.calls.hsmWrites).toEqual([])
     expect(world.calls.matching({ secret: ADMIN_SECRET })).toEqual([])
   })
@@ -105,7 +105,7 @@ describe('dr failover', () => {
     await killInStage(world, EU)
     expect(await failOverFromSource(world)).toMatchObject({
       outcome: 'done',
-      change: { undone: [EU] },
+      changes: [{ undone: [EU] }],
     })
     expect(world.acceptsPublished(EU)).toBe(true)
     expect(world.applications.running.has(EU)).toBe(true)
