@@ -193,6 +193,13 @@ test('status says which family has no HSMs outside the lost Region, until it has
   expect(await warnings()).toBeNull()
 })
 
+test("a check doesn't put a family that answers nowhere before a last Region's start", async () => {
+  const { world, enter } = await operateFleet({ b: ['warm'], a: ['cold'] })
+  for (const region of [US, EU]) world.setLost(region)
+  await enter(`dr failover a --lost ${US}`)
+  expect(advisedIn(await enter('check'))).toEqual([`${FAIL_OVER} --start ${AP}`])
+})
+
 test('a host that reaches no Region says nothing about a lack of HSMs', async () => {
   const { world, enter } = await operateFleet(FLEETS.cold)
   for (const region of [US, AP]) world.setLost(region)

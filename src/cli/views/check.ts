@@ -2,7 +2,7 @@
 
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
 import { formatList } from '../../core/text/format.js'
-import { mostUrgentSteps } from '../../family/next-step/several-families.js'
+import { mostUrgentSteps, suggests } from '../../family/next-step/several-families.js'
 import type { Condition } from '../../family/regions/condition.js'
 import type { Finding, Readiness } from '../../family/results/findings.js'
 import { isAboutKeys, readinessOf } from '../../family/results/findings.js'
@@ -177,16 +177,17 @@ export function reasonOf({ state, findings }: FamilyCheck): string {
 export function worstLast(families: readonly FamilyCheck[]): FamilyCheck[] {
   const states = Object.keys(READINESS)
   const lost = families.flatMap(({ outage }) => outage?.lost ?? [])
-  function rankOf({ state, regions, findings, outage }: FamilyCheck): number {
+  function rankOf(family: FamilyCheck): number {
+    const { state, regions, findings, outage } = family
     // A family without a standby can only wait for its Region, and must not hide the others' failover.
     if (regions.length === 1 && regions[0]?.condition === 'unreachable')
       return states.indexOf('unknown') - 0.5
     const isInUse = findings.some(({ code }) => code === 'IN_USE')
     const isDown = regions.some(({ stopped, works }) => stopped || (outage && works === false))
     if (isDown && !isInUse) return states.length + 1
-    const needsFailover = regions.some(
-      ({ region, condition }) => condition === 'unreachable' && lost.includes(region),
-    )
+    const needsFailover =
+      suggests(family, 'dr failover') &&
+      regions.some(({ region, condition }) => condition === 'unreachable' && lost.includes(region))
     return needsFailover ? states.length : states.indexOf(state)
   }
   return families.toSorted((a, b) => rankOf(a) - rankOf(b))

@@ -93,7 +93,8 @@ function mostUrgentFamily(families: readonly FamilyStep[]): FamilyStep | undefin
   return families.findLast((family) => suggests(family, 'rotate resume', 'repair')) ?? last
 }
 
-function suggests({ next }: FamilyStep, ...names: CommandName[]): boolean {
+/** Tells whether a family's next step is one of these commands. */
+export function suggests({ next }: FamilyStep, ...names: CommandName[]): boolean {
   return next?.command instanceof LockstepCommand && names.includes(next.command.name)
 }
 
