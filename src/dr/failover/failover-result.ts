@@ -34,7 +34,7 @@ import { requestedRegions } from './start-plan.js'
  */
 export interface FailoverResult extends RecoveryResult {
   readonly regions: readonly RemainingRegion[]
-  /** The repair of the running Regions, and then that of the started ones, as far as they began. */
+  /** The repairs that have begun: first that of the running Regions, then that of the started ones. */
   readonly changes: readonly ChangeResult[]
   /** Whether a person has to create a cluster, with the commands in a Region's `create`. */
   readonly needsCluster: boolean
@@ -162,7 +162,7 @@ function notesOnOmittedStart(run: FamilyFailover): Finding[] {
     'FAILED_OVER',
     run.skip.lost.length === 0
       ? `Didn't start ${names}, since --start is only for families that have lost a Region`
-      : `Didn't start or set up ${names}, so that each family gets one Region first. After that, use --start with the family's name instead of --all, but still fail back with --all.`,
+      : `Didn't start or set up ${names}, so that each family gets one Region first. If you need more, use --start with the family's name instead of --all, but still fail back with --all.`,
   )
   return notes.all
 }
