@@ -255,6 +255,18 @@ describe('readiness', () => {
     expect((await check(world)).state).toBe('ready')
   })
 
+  test('a note on where a password is kept has a mark only with --verbose, unlike an error', async () => {
+    const world = await rotatedWorld({ clusters: [SOURCE, STANDBY] })
+    setAdminSource(world, { kind: 'prompt', value: '' })
+    const families = [await check(world)]
+    expect(screenOf(families)).toMatch(/^The admin's password isn't in Secrets Manager/m)
+    expect(screenOf(families)).not.toMatch(/^! The admin's/m)
+    expect(screenOf(families, true)).toMatch(/^! The admin's password isn't/m)
+    const value = `arn:aws:secretsmanager:${US}:111122223333:secret:admin-abcdef`
+    setAdminSource(world, { kind: 'secretsmanager', value })
+    expect(screenOf([await check(world)])).toMatch(/^✖ eu-west-1 needs us-east-1/m)
+  })
+
   test("Regions that share the applications' secret work, but aren't ready", async () => {
     const world = new World({ clusters: [SOURCE, STANDBY], secrets: 'replicated' })
     await world.change('repair')
@@ -713,6 +725,21 @@ describe('what needs attention', () => {
     expect((await check(world)).needsAttention).toBe(true)
   })
 })
+
+test("a ready check says in a plain line whose keys it hasn't compared", async () => {
+  const withCli = await check(await rotatedWorld())
+  const world = await rotatedWorld({ utility: 'cmu' })
+  const withCmu = { ...(await check(world)), family: 'legacy' }
+  expect(screenOf([withCmu])).toMatch(/^Keys weren't compared/m)
+  expect(screenOf([withCli, withCmu])).toMatch(/^legacy: Keys weren't compared/m)
+  expect(screenOf([withCli])).not.toContain('compared')
+  world.hsms.lock(USER, EU)
+  expect(screenOf([await check(world)])).not.toContain('compared')
+})
+
+function screenOf(families: FamilyCheck[], verbose = false): string {
+  return textOf(renderCheck({ checkedAt: '', families }, verbose))
+}
 
 function check(world: World, options?: RegionCheckOptions): Promise<FamilyCheck> {
   return world.run((family) => checkFamily(family, options))

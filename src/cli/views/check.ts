@@ -11,7 +11,13 @@ import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, problem, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { cellOf, paint, timeText } from '../render/style.js'
-import { listProblems, MAX_PRINTED_NOTES, problemsOf, renderHiddenNotesHint } from './findings.js'
+import {
+  listPlainLines,
+  listProblems,
+  MAX_PRINTED_NOTES,
+  problemsOf,
+  renderHiddenNotesHint,
+} from './findings.js'
 import { describePasswordAge, renderOutage } from './status.js'
 import { renderSteps } from './step.js'
 
@@ -139,14 +145,25 @@ export function renderProblems(families: readonly FamilyCheck[], verbose: boolea
     problemsOf(findings.filter(isMinor), null),
   )
   const showsAllNotes = verbose || minorNotes.length <= MAX_PRINTED_NOTES
+  // Where the passwords are kept is a choice, so a mark would stand on every healthy check.
+  const isPlain = (finding: Finding) =>
+    !verbose && isMinor(finding) && finding.code === 'NOT_IN_REGION'
   const problems = listProblems(families, ({ findings, next, outage, notChecked }) => {
-    const shownFindings = findings.filter(
-      (finding) => (showsAllNotes || !isMinor(finding)) && finding.code !== 'FAILED_OVER',
-    )
+    const shownFindings = findings
+      .filter((finding) => (showsAllNotes || !isMinor(finding)) && !isPlain(finding))
+      .filter(({ code }) => code !== 'FAILED_OVER')
     const gaps = verbose ? notChecked.map((what) => problem('warning', `Not checked: ${what}`)) : []
     return [...renderOutage(outage), ...problemsOf(shownFindings, next, verbose), ...gaps]
   })
-  return [...problems, ...renderHiddenNotesHint(showsAllNotes ? 0 : minorNotes.length)]
+  const plainLines = listPlainLines(families, ({ state, regions, findings }) => [
+    !verbose &&
+      state === 'ready' &&
+      regions.every(({ keys }) => keys === null) &&
+      "Keys weren't compared, so a Region may lack some",
+    ...(showsAllNotes ? findings.filter(isPlain).map(({ message }) => message.headline) : []),
+  ])
+  const hint = renderHiddenNotesHint(showsAllNotes ? 0 : minorNotes.length)
+  return [...problems, ...plainLines, ...hint]
 }
 
 /** Lists the Regions that work. Empty if no Region is known to work. */

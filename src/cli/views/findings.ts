@@ -6,8 +6,8 @@ import type { Step } from '../../core/steps/step.js'
 import { pluralize, shortenList } from '../../core/text/format.js'
 import type { Finding } from '../../family/results/findings.js'
 import type { Block } from '../render/blocks.js'
-import { Marked, problem } from '../render/blocks.js'
-import type { Tone } from '../render/style.js'
+import { Marked, problem, warnings } from '../render/blocks.js'
+import type { Text, Tone } from '../render/style.js'
 import { joinText, paint, sortByTone } from '../render/style.js'
 
 /** How many minor notes a screen prints. If there are more, it only counts them. */
@@ -61,6 +61,15 @@ export function listProblems<Result extends { readonly family: string }>(
     },
   )
   return withoutRepeatedDetails(sortByTone(distinct))
+}
+
+/** Lists lines of families as `listProblems` does, but without a mark, since they need no action. */
+export function listPlainLines<Result extends { readonly family: string }>(
+  families: readonly Result[],
+  linesOf: (result: Result) => readonly (string | false)[],
+): Text[] {
+  const marked = listProblems(families, (result) => warnings(...linesOf(result)))
+  return marked.map(({ text }) => text)
 }
 
 /** Returns the problems, with details that neighbors share kept only below the last of them. */

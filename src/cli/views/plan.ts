@@ -19,7 +19,7 @@ import {
   warnings,
 } from '../render/blocks.js'
 import { joinText, paint, type Text, timeText } from '../render/style.js'
-import { listProblems } from './findings.js'
+import { listPlainLines, listProblems } from './findings.js'
 import { shortCallerName } from './history.js'
 import { describeNotes, describePlannedWait } from './plan-notes.js'
 import {
@@ -190,6 +190,9 @@ function sharedFacts(plans: readonly PlanSummary[]): (Fact | false)[] {
   const accounts = plans.flatMap(({ regions }) => regions.flatMap(({ account }) => account ?? []))
   const callers = plans.flatMap(({ by }) => (parseArn(by) ? `as ${shortCallerName(by)}` : []))
   const isSimulated = plans.some(({ simulated }) => simulated)
+  const overwrites = listPlainLines(plans, (plan) => [
+    plan.setsKnownPassword && !suspectsOtherPassword(plan) && describeOverwrite(plan),
+  ])
   return [
     ['Left out', [...new Set(leftOut)].join(', ')],
     plans.some(({ copiesKeys }) => copiesKeys) && [
@@ -197,6 +200,7 @@ function sharedFacts(plans: readonly PlanSummary[]): (Fact | false)[] {
       'lockstep looks for missing keys, and asks before it copies them',
     ],
     accountFact(isSimulated, isSimulated ? accounts : [...accounts, ...callers]),
+    ...overwrites.map((text): Fact => ['Note', text]),
   ]
 }
 
@@ -226,7 +230,7 @@ function warningsOn(plan: PlanSummary): Marked[] {
         `lockstep.yaml no longer names ${region}, so this gives that Region up. Keys that exist only there won't be copied.`,
     ),
     ...describeNotes(notes),
-    plan.setsKnownPassword && describeOverwrite(plan),
+    plan.setsKnownPassword && suspectsOtherPassword(plan) && describeOverwrite(plan),
     wait && describePlannedWait(wait),
     ...takesOver.map((holder) => `This takes over from ${holder}, which may still be running`),
     (takesOver.length > 0 || (killedRuns.length > 0 && plan.stages.length > 0)) &&
@@ -235,6 +239,14 @@ function warningsOn(plan: PlanSummary): Marked[] {
     describeManualStop(plan),
     !plan.hasApplications && "Don't log in as either admin until this has ended",
   )
+}
+
+/**
+ * Tells whether there is reason to think that a person has set another password. Only then is
+ * `describeOverwrite` a warning, or it would stand on every healthy resume and failback.
+ */
+function suspectsOtherPassword({ hasBrokenRegion, password }: PlanSummary): boolean {
+  return hasBrokenRegion || password === 'current'
 }
 
 /**
