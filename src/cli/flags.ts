@@ -5,7 +5,7 @@
 import { Args, Flags, type Interfaces } from '@oclif/core'
 import * as z from 'zod'
 import { LockstepError } from '../core/errors/errors.js'
-import { isRegionName, type RegionName } from '../core/ids.js'
+import { isRegionName, REGION_FORM, type RegionName } from '../core/ids.js'
 import { type ClusterRef, parseClusterRef } from '../core/model/cluster.js'
 import { Skip } from '../core/model/skip.js'
 import { mapGlobalFlags } from '../core/steps/global-flags.js'
@@ -96,7 +96,7 @@ export const regionFlag = Flags.custom<RegionName>({
   multipleNonGreedy: true,
   async parse(text) {
     if (isRegionName(text)) return text
-    throw new LockstepError('USAGE', 'expected a Region, such as eu-west-1')
+    throw new LockstepError('USAGE', `expected ${REGION_FORM}`)
   },
 })
 

@@ -26,6 +26,9 @@ const CLUSTER_ID = /^cluster-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
 const HSM_ID = /^hsm-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
 const REGION = /^[a-z]{2,4}(-[a-z]+)+-\d+$/
 
+/** What an error expects in place of a mistyped Region. A real one could look like advice. */
+export const REGION_FORM = 'a Region, of the form xx-east-1'
+
 /** Tells whether a text has the form of a `ClusterId`. The cluster may not exist. */
 export function isClusterId(text: string): text is ClusterId {
   return CLUSTER_ID.test(text)

@@ -160,8 +160,9 @@ function stepAfterInit(family: FamilyContext, [error]: readonly LockstepError[])
       command: family.command('doctor'),
     }
   if (error.remedy?.command) return error.remedy
-  return {
-    instruction: 'Once that is fixed, and the names in lockstep.yaml are right, finish the setup:',
-    command: family.command('init'),
-  }
+  const instruction =
+    error.code === 'INTERRUPTED'
+      ? 'If a name or an account is wrong, correct lockstep.yaml. Then finish the setup:'
+      : 'Once that is fixed, and the names in lockstep.yaml are right, finish the setup:'
+  return { instruction, command: family.command('init') }
 }

@@ -81,6 +81,7 @@ describe('missing secrets', () => {
     const { exitCode, stdout } = await run(INIT)
     expect(exitCode).toBe(6)
     expect(await secretsByRegion()).toEqual([{}, {}])
+    expect(stdout.includes('correct lockstep.yaml')).toBe(answer !== null)
     await run(`${lastCommand(stdout)}${answer ? '' : ' --yes'}`)
     expect(await secretsByRegion()).toEqual([EMPTY_SECRETS, EMPTY_SECRETS])
   })

@@ -3,6 +3,7 @@
 
 import type { Command, Config } from '@oclif/core'
 import { LockstepError, Message } from '../../core/errors/errors.js'
+import { isRegionName } from '../../core/ids.js'
 import { ExternalCommand, LockstepCommand } from '../../core/steps/command.js'
 import type { Step } from '../../core/steps/step.js'
 import { stepLines } from '../../core/steps/step.js'
@@ -27,6 +28,8 @@ const SYNONYMS = new Map([
   ['keys replicate', 'keys sync'],
   ['key replicate', 'keys sync'],
   ['describe-clusters', 'clusters list'],
+  ['discover', 'clusters list'],
+  ['completion', 'autocomplete'],
   ['rotate undo', 'rotate rollback'],
   ['rotate continue', 'rotate resume'],
 ])
@@ -91,6 +94,7 @@ function codeLine(code: string): Text {
  * it quotes what was typed, which may be a misplaced password.
  */
 export function usageError(error: Error, command: Command.Class): LockstepError {
+  if (command.id === 'dr:failover' && triesToNameRegion(error)) return strayRegionError(command)
   const message = describeParseError(error, command)
   const help = helpStep('See the arguments and flags:', `${command.id.replace(':', ' ')} --help`)
   if (error instanceof LockstepError)
@@ -99,6 +103,24 @@ export function usageError(error: Error, command: Command.Class): LockstepError 
     return new LockstepError('USAGE', message, help)
   const example = helpStep('Put your own values into this example:', exampleOf(command))
   return new LockstepError('USAGE', message, { ...example, alternative: help })
+}
+
+/**
+ * Returns the error for a Region that a failover was given in the wrong way. It doesn't ask whether
+ * `--lost` was meant, because the person may have named the Region to which the traffic should go.
+ */
+export function strayRegionError(command: Command.Class): LockstepError {
+  return new LockstepError(
+    'USAGE',
+    'a failover takes the Regions that are down, and finds the others itself',
+    helpStep('Name each Region that is down with --lost, as in this example:', exampleOf(command)),
+  )
+}
+
+/** Tells whether oclif has refused a Region as an argument, or a flag that would take one. */
+function triesToNameRegion({ message }: Error): boolean {
+  if (message.startsWith('Unexpected argument')) return message.split(/[\s,]/).some(isRegionName)
+  return /^Nonexistent flag.* --(regions?|from|to)(?![\w-])/.test(message)
 }
 
 /**

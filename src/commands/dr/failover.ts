@@ -1,8 +1,9 @@
 import { ChangeCommand } from '../../cli/change-command.js'
 import { drFlags, familyArg, regionFlag } from '../../cli/flags.js'
 import { Marked } from '../../cli/render/blocks.js'
+import { strayRegionError } from '../../cli/views/errors.js'
 import { failoverView, verdictOnRemaining } from '../../cli/views/failover.js'
-import type { RegionName } from '../../core/ids.js'
+import { isRegionName, type RegionName } from '../../core/ids.js'
 import type { RerunResult } from '../../core/io/io.js'
 import type { FlagValues } from '../../core/steps/command.js'
 import { failOver } from '../../dr/failover/failover.js'
@@ -51,6 +52,9 @@ export default class DrFailover extends ChangeCommand {
   async run(): Promise<IncidentRecord | undefined> {
     const { args, flags } = await this.parse(DrFailover)
     const { lost = [], start = [], all, verbose } = flags
+    const { family: name = '' } = args
+    if (isRegionName(name) && !(await this.readSettings()).names.includes(name))
+      throw strayRegionError(DrFailover)
     const recorder = await this.startRecording('failover', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
     this.#families = families.opened

@@ -1,5 +1,5 @@
 import { LockstepError } from '../errors/errors.js'
-import { type HsmId, isHsmId, isRegionName, type RegionName } from '../ids.js'
+import { type HsmId, isHsmId, isRegionName, REGION_FORM, type RegionName } from '../ids.js'
 
 /** What a run leaves alone: the Regions and HSMs of `--skip`, and the Regions that are lost. */
 export class Skip {
@@ -14,7 +14,7 @@ export class Skip {
   static parse(text: string): Skip {
     if (isRegionName(text)) return new Skip([text], [])
     if (isHsmId(text)) return new Skip([], [text])
-    throw new LockstepError('USAGE', "expected a Region, such as eu-west-1, or an HSM's ID")
+    throw new LockstepError('USAGE', `expected ${REGION_FORM}, or an HSM's ID`)
   }
 
   /** Combines the values of a repeated `--skip`. */

@@ -2,7 +2,7 @@
 // docs/settings.md are generated from it. Each error message is shown after the name of its key
 // ("users must have a user"). Messages never quote the value, which may be a misplaced password.
 import * as z from 'zod'
-import { type ClusterId, isRegionName, type RegionName } from '../../core/ids.js'
+import { type ClusterId, isRegionName, REGION_FORM, type RegionName } from '../../core/ids.js'
 import { parseClusterRef } from '../../core/model/cluster.js'
 import {
   type HsmUserRef,
@@ -18,10 +18,7 @@ const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 const CLUSTER_FORM = 'REGION/CLUSTER-ID, as lockstep clusters list shows it'
 
 const text = stringMatching(/^[^\0]+$/, 'text')
-const region = parsedString(
-  (name) => (isRegionName(name) ? name : null),
-  'a Region, such as eu-west-1',
-)
+const region = parsedString((name) => (isRegionName(name) ? name : null), REGION_FORM)
 const location = parsedString(parseLocation, CLUSTER_FORM)
 const admin = parsedString(parseAdmin, "an admin's name")
 const passwordSource = stringMatching(PASSWORD_SOURCE_PATTERN, SOURCE_FORMS)

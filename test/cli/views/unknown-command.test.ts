@@ -31,6 +31,8 @@ test.each([
   ['rotate resum', 'rotate resume'],
   ['rollback payments', 'rotate rollback payments'],
   ['failover', 'dr failover'],
+  ['discover', 'clusters list'],
+  ['completion bash', 'autocomplete'],
   ['dr payments', 'dr --help'],
   ['TEST-secret', '--help'],
 ])('"%s" leads to "%s", and shows no password', (typed, meant) => {
