@@ -25,7 +25,7 @@ const VERBS: Record<ChangeKindName, string> = {
 /** Says in one line what a family's plan would do. */
 export function planHeadline(plan: PlanSummary): string {
   const { kind, blocker, family } = plan
-  if (blocker) return `Can't ${verbOf(plan)} ${family} yet`
+  if (blocker) return `Can't ${plan.isResume ? 'resume' : verbOf(plan)} ${family} yet`
   const ofUsers = ` of ${summarizeUsers(plan.users)}`
   const action = describePlanAction(plan, ofUsers)
   if (kind === 'failover') return `Fail over: ${action} (${family})`

@@ -5,6 +5,7 @@ import { failoverStepIfLost } from '../model/remedies.js'
 /** The default behavior of a kind of change. Each kind spreads this, and overrides what differs. */
 export const BASE_KIND: Omit<ChangeKind, 'name' | 'choosePasswords'> = {
   restartsAll: false,
+  isResume: false,
   passwordSources: () => ({ current: [], next: [] }),
   requireReady() {},
   verifyCurrentPasswords: async () => [],

@@ -54,6 +54,7 @@ export interface RepairOptions {
 export function resumeKind(): ChangeKind {
   return {
     ...repairKind(),
+    isResume: true,
     notes: ({ regions }) =>
       regions.some(({ region }) => isUnfinished(region.state.document))
         ? []

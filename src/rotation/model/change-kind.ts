@@ -29,6 +29,8 @@ export interface ChangeKind {
   readonly name: ChangeKindName
   /** Whether the hooks run in every Region, even where the password works: `repair --restart`. */
   readonly restartsAll: boolean
+  /** Whether it's a repair that was asked for as a resume. That changes only what screens call it. */
+  readonly isResume: boolean
 
   /**
    * Returns where to read the passwords that a person gives. They're read once the plan is

@@ -119,6 +119,8 @@ export interface PlanSummary {
   readonly pauseBefore: RegionName | null
   /** Whether the hooks run in every Region, also in those that needn't stop. */
   readonly restartsAll: boolean
+  /** Whether it was asked for as a resume. Unlike `finishes`, that is known despite a blocker. */
+  readonly isResume: boolean
   /** What a person might not expect, such as that there is no rollback. */
   readonly notes: readonly PlanNote[]
   /** The wait for an earlier run's commands, or null if there is none. */

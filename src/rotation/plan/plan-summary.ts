@@ -100,6 +100,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     bakeTimeMs: bakeTimeOf(settings, kind, plan.desiredPasswords.history),
     pauseBefore: request.pauseBefore ?? null,
     restartsAll: kind.restartsAll,
+    isResume: kind.isResume,
     notes: blocker ? [] : await collectNotes(plan, stages.flat()),
     wait: blocker ? null : plannedWait(plan),
     takesOver: leaseHolders(plan, liveLease),
