@@ -1,8 +1,9 @@
 // The screen of `status`, and the parts that the end of a change shares with it.
 
 import type { FamilyCheck } from '../../check/check-family.js'
-import { distinctBy } from '../../core/collections.js'
+import { distinctBy, groupBy } from '../../core/collections.js'
 import { ERROR_CODES, type ErrorCode, Message, Quotation } from '../../core/errors/errors.js'
+import { isoTime } from '../../core/io/clock.js'
 import { userName } from '../../core/model/hsm-user.js'
 import { formatList } from '../../core/text/format.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
@@ -10,6 +11,7 @@ import { mostUrgentSteps } from '../../family/next-step/several-families.js'
 import { isRefusing } from '../../family/regions/condition.js'
 import type {
   GenerationStatus,
+  LeaseStatus,
   OutageStatus,
   RegionStatus,
   Status,
@@ -21,7 +23,7 @@ import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs, problem, Table, warnings } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { joinText, paint, sortByTone, timeText } from '../render/style.js'
-import { listProblems } from './findings.js'
+import { listPlainLines, listProblems } from './findings.js'
 import { shortCallerName } from './history.js'
 import { renderSteps } from './step.js'
 
@@ -84,6 +86,11 @@ export function renderStatus(
     [
       ...otherVerdicts.map(({ tone, text }) => problem(tone, text)),
       ...listProblems(families, (status) => problemsOfStatus(status, verbose)),
+      ...listPlainLines(families, (status) => [
+        // The state doesn't say what went wrong in a stage that was undone.
+        isPausedOutsideOutage(status) &&
+          "The run's log says why it stopped, for example because a hook failed.",
+      ]),
     ],
     renderSteps(...mostUrgentSteps(byUrgency(families))),
   )
@@ -171,8 +178,46 @@ function wasRolledBack({ history }: Status): boolean {
 }
 
 function describeRun(regions: readonly RegionStatus[]): string {
-  if (regions.some(({ inUse }) => inUse)) return 'is running or was killed'
+  const leases = regions.flatMap(({ inUse }) => inUse ?? [])
+  if (leases.length > 0)
+    return wasProbablyKilled(leases) ? 'was probably killed' : 'is running or was killed'
   return regions.some(({ killed }) => killed) ? 'was killed' : 'is unfinished'
+}
+
+/** Tells whether a run renews none of its leases. One alone may be in a Region that it can't reach. */
+function wasProbablyKilled(leases: readonly LeaseStatus[]): boolean {
+  return leases.every(({ hasMissedRenewal }) => hasMissedRenewal)
+}
+
+/** Tells whether a change waits for a person, while no Region is or seems lost. */
+function isPausedOutsideOutage({ unfinished, outage, regions }: Status): boolean {
+  return (
+    unfinished !== null &&
+    outage === null &&
+    !regions.some(({ inUse, killed, condition }) => inUse || killed || condition === 'unreachable')
+  )
+}
+
+/** Returns a warning for each other run that has a lease, with what tells whether it's still alive. */
+function warningsOnOtherRuns({ regions, unfinished, history }: Status): Marked[] {
+  const decision = history.find(({ generation }) => generation)
+  // A repair decides nothing, so the last decision may be months older.
+  const beginning =
+    unfinished !== null && decision?.kind === unfinished
+      ? [joinText([`The ${CHANGE_NAMES[unfinished]} began `, timeText(decision.at), '.'], '')]
+      : []
+  const allLeases = regions.flatMap(({ inUse }) => inUse ?? [])
+  return [...groupBy(allLeases, ({ holder }) => holder)].map(([holder, leases]) => {
+    const endsAt = isoTime(Math.max(...leases.map(({ until }) => Date.parse(until))))
+    const ending = wasProbablyKilled(leases)
+      ? '. It has missed a renewal, so the run was probably killed.'
+      : ', unless it is renewed.'
+    return new Marked('warning', 'In use by another run:', [
+      new Quotation(holder),
+      ...beginning,
+      joinText(["The run's lease ends ", timeText(endsAt), ending], ''),
+    ])
+  })
 }
 
 /** Renders when and why a family was failed over, if it is. */
@@ -263,6 +308,7 @@ export function problemsOfStatus(status: Status, verbose = false): Marked[] {
   return [
     ...errors.map(({ text }) => problem('failed', text)),
     ...renderOutage(outage),
+    ...warningsOnOtherRuns(status),
     ...regions.flatMap((region) => warningsOn(region, status, verbose)),
     ...(approvers.length > 0 ? [problem('ok', approval)] : []),
   ]
@@ -277,7 +323,6 @@ function warningsOn(
   const hasFailed = pausedBy !== null && !DELIBERATE_PAUSES.includes(pausedBy)
   const addedHsms = clusters.flatMap((cluster) => cluster.joined)
   return warnings(
-    inUse && new Message('In use by another run:', new Quotation(inUse.holder)),
     killed &&
       (verbose || !unfinished) &&
       new Message('An earlier run was killed:', new Quotation(killed.holder)),

@@ -26,7 +26,7 @@ import {
   unfinishedKind,
   wasVerified,
 } from '../state/history.js'
-import { killedLease, liveLease } from '../state/lease.js'
+import { hasMissedRenewal, killedLease, liveLease } from '../state/lease.js'
 import { refusalAppliesTo } from '../state/refusals.js'
 import type { Condition, ObservationsByRegion } from './condition.js'
 import { conditionOf, owesConfiguredHook } from './condition.js'
@@ -139,9 +139,11 @@ export interface RegionStatus {
 }
 
 /** A lease, which is a run's lock on a Region. */
-interface LeaseStatus {
+export interface LeaseStatus {
   readonly holder: string
   readonly until: string
+  /** Whether its run should have renewed it by now. */
+  readonly hasMissedRenewal: boolean
 }
 
 /** The part of a `RegionStatus` that follows from the Region's own state and secrets. */
@@ -278,7 +280,8 @@ export function regionStatus(
   region: Region,
   history: History,
 ): RecordedStatus {
-  const { settings, clock } = family
+  const { settings } = family
+  const now = family.clock.now()
   const { document } = region.state
   if (region.state.damage)
     return unreadRegionStatus(region.name, family.states.damageError(region.state))
@@ -290,8 +293,8 @@ export function regionStatus(
     stopped: countsAsStopped(document),
     owesAfterChange: owesConfiguredHook(settings, document),
     pausedBy: document.changing?.error?.toString() ?? null,
-    inUse: leaseStatus(liveLease(document, clock.now())),
-    killed: leaseStatus(killedLease(document, clock.now())),
+    inUse: leaseStatus(liveLease(document, now), now),
+    killed: leaseStatus(killedLease(document, now), now),
     clusters: settings.members.flatMap((member) => {
       const cluster = region.clusters.find(({ clusterId }) => clusterId === member.clusterId)
       return cluster ? [clusterStatus(settings, member, cluster, document)] : []
@@ -385,8 +388,10 @@ function clusterStatus(
   }
 }
 
-function leaseStatus(lease: RegionState['lease']): LeaseStatus | null {
-  return lease && { holder: String(lease.holder), until: lease.until }
+function leaseStatus(lease: RegionState['lease'], now: number): LeaseStatus | null {
+  if (lease === null) return null
+  const { holder, until } = lease
+  return { holder: String(holder), until, hasMissedRenewal: hasMissedRenewal(lease, now) }
 }
 
 function generationStatus(settings: FamilySettings, generation: Generation): GenerationStatus {

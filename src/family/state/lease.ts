@@ -7,6 +7,16 @@ import { isUnfinished } from './history.js'
 type StoredLease = NonNullable<RegionState['lease']>
 
 /**
+ * How long a lease lasts, not counting the response timeout. That is added, so that the holder's
+ * commands have timed out by the time the lease expires.
+ */
+export const LEASE_MS = 15 * 60_000
+/** How long after its last renewal a lease is due for the next. */
+export const RENEW_AFTER_MS = 7 * 60_000
+/** How often a run that is waiting looks whether a renewal is due. */
+export const RENEWAL_POLL_MS = 60_000
+
+/**
  * The first result of `wasKilled` for each lease that was read. Without it, a run that ends
  * normally during a long check would look killed, since the check's copy of the state still has its
  * lease.
@@ -20,6 +30,16 @@ const wasKilledCache = new WeakMap<StoredLease, boolean>()
  */
 export function liveLease({ lease }: RegionState, now: number): StoredLease | null {
   return lease && !wasKilled(lease) ? unlessExpired(lease, now) : null
+}
+
+/** Tells whether a lease has less time left than a living run ever lets it have. */
+export function hasMissedRenewal({ until }: StoredLease, now: number): boolean {
+  return Date.parse(until) - now < LEASE_MS - RENEW_AFTER_MS - RENEWAL_POLL_MS
+}
+
+/** Tells whether a run that a person has started, and not a job, has a lease in these states. */
+export function isLeasedByPerson(states: readonly RegionState[], now: number): boolean {
+  return states.some((state) => liveLease(state, now) !== null && state.attempts === 0)
 }
 
 /**

@@ -15,17 +15,12 @@ import { UntrustedText } from '../../core/text/printable.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import type { Region } from '../../family/regions/region.js'
 import type { Outage, RegionState } from '../../family/state/document.js'
+import { LEASE_MS, RENEW_AFTER_MS, RENEWAL_POLL_MS } from '../../family/state/lease.js'
 import { isSameOutage, openOutageOf } from '../../family/state/outages.js'
 import { LeaseLostError, type StoredState } from '../../family/state/stored-state.js'
 import { inFlightAfterAcquire, withInFlightWrite } from '../plan/in-flight-writes.js'
 import type { Retries } from './retries.js'
 
-/**
- * How long a lease lasts, not counting the response timeout. That is added, so that the holder's
- * commands have timed out by the time the lease expires.
- */
-const LEASE_MS = 15 * 60_000
-const RENEW_AFTER_MS = 7 * 60_000
 /**
  * Once a lease is this old, each renewal lasts `OLD_LEASE_EXTRA_MS` longer, and the next comes that
  * much later. A run that waits overnight would otherwise use up the state's 100 versions of a day.
@@ -245,7 +240,7 @@ class Lease {
   async #keepRenewing(): Promise<void> {
     const { signal } = this.#released
     for (;;) {
-      await this.clock.wait(60_000, signal)
+      await this.clock.wait(RENEWAL_POLL_MS, signal)
       if (signal.aborted) return
       // Ignore a failure here. The next `confirm` tries again, and throws.
       if (this.#isRenewalDue()) await catchExpected(this.confirmNow())
