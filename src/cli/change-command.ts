@@ -96,6 +96,7 @@ export abstract class ChangeCommand extends FamilyCommand {
     flags: ChangeFlags,
   ): Promise<{ families: Families; request: Pick<FailoverRequest, keyof ChangeRequest> }> {
     const families = await this.openSelectedFamilies(name, flags)
+    this.outbox.reason = flags.reason
     if (!flags['dry-run'])
       await families.readEach(async (family, skip) => this.outbox.addFamily(family, skip.regions))
     const request = {

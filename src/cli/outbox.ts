@@ -10,6 +10,8 @@ import type { NoticeView } from './views/command-result.js'
  * approvers must sign, the outbox sends that notification by itself.
  */
 export class Outbox {
+  /** The text of `--reason`, which every notification shows. */
+  reason: string | undefined
   readonly #families: { family: FamilyContext; excluded: readonly RegionName[] }[] = []
   readonly #deliveries: Promise<void>[] = []
 
@@ -40,7 +42,8 @@ export class Outbox {
     const lines = drawLines(notice.lines, this.io.globalFlags)
     for (const { family, excluded } of this.#families) {
       if (name !== undefined && name !== family.settings.name) continue
-      const sender = { command: this.command, excluded, isWatched: this.io.isWatched }
+      const { isWatched } = this.io
+      const sender = { command: this.command, reason: this.reason, excluded, isWatched }
       this.#deliveries.push(notify(family, sender, { ...notice, lines }))
     }
   }

@@ -25,7 +25,8 @@ import {
   unchangedResult,
 } from '../family/results/command-result.js'
 import { asksForPassphrase } from '../family/settings/settings.js'
-import { ConcurrentRunError } from '../family/state/stored-state.js'
+import { isLeasedByPerson } from '../family/state/lease.js'
+import { ConcurrentRunError, JobOverlapError } from '../family/state/stored-state.js'
 import { confirmBatch, hasUsablePlan, planBatch, replanAndApply } from './batch-plan.js'
 import {
   reasonToHold,
@@ -56,6 +57,11 @@ interface Hold {
   readonly next: Step | null
   /** Set if a job has found another run's lease on the family, which is no cause for an alert. */
   readonly isInUse?: true
+  /**
+   * Whether that run is a person's, in a family that jobs leave alone. Such a family sends no
+   * notification, so those that wait for it must.
+   */
+  readonly isUnreported?: boolean
 }
 
 /** The families that hold the others back. */
@@ -120,7 +126,7 @@ export async function resumeAll(
     const snapshot = await readFamily(family, skip)
     const { regions } = computeStatus(family, snapshot.allRegions, snapshot.skip)
     if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) return null
-    return planChange(family, repairKind(), { ...request, skip })
+    return planChange(family, { ...repairKind(), isResume: true }, { ...request, skip })
   })
 }
 
@@ -218,8 +224,12 @@ async function resultIfHeldBack(
   const result = resultWithoutChange(family, allRegions, 'blocked', skip)
   // A family that is in trouble itself may go on, unless it has failed over to Regions that work.
   if (reasonToHold(result.status) !== null) return null
-  if (hold.isInUse)
-    throw new ConcurrentRunError('IN_USE', `not begun, because ${hold.reason}`, hold.next)
+  if (hold.isInUse) {
+    const message = `not begun, because ${hold.reason}`
+    throw hold.isUnreported
+      ? new ConcurrentRunError('IN_USE', message, hold.next)
+      : new JobOverlapError('IN_USE', message, hold.next)
+  }
 
   // A command that names this family wouldn't wait for the others. So its only safe step is a
   // resume of all, and that helps only if it also ends every hold.
@@ -251,12 +261,16 @@ async function readHold(
   const { allRegions, skip } = snapshot
   const status = computeStatus(family, allRegions, skip)
   // This comes first, since a healthy run also has stopped applications while it's in a stage.
-  if (isJob && status.regions.some(({ inUse }) => inUse))
+  if (isJob && status.regions.some(({ inUse }) => inUse)) {
+    const states = readableRegions(allRegions).map(({ state }) => state.document)
+    const isLeftAlone = !settings.everyMs || status.outage !== null
     return {
       reason: `another run is working on ${settings.name}`,
       next: stepAfterGivingWay(family),
       isInUse: true,
+      isUnreported: isLeftAlone && isLeasedByPerson(states, family.clock.now()),
     }
+  }
   const lost = readableRegions(allRegions).filter(({ name }) => skip.lost.includes(name))
   const reason = reasonToHold(status) ?? reasonToHoldInOutage(settings.name, lost)
   return reason === null ? null : { reason, next: nextStep(family, allRegions, skip) }

@@ -18,8 +18,9 @@ import type { Outcome } from '../family/results/command-result.js'
 import { rulesOfLastDecision } from '../family/state/decisions.js'
 import { type RegionState, unlessExpired } from '../family/state/document.js'
 import { hasSameDecision, isUnfinished, mergeHistories } from '../family/state/history.js'
-import { ConcurrentRunError } from '../family/state/stored-state.js'
-import { repairKind } from './kinds/repair.js'
+import { isLeasedByPerson } from '../family/state/lease.js'
+import { ConcurrentRunError, JobOverlapError } from '../family/state/stored-state.js'
+import { resumeKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import type { ChangeRequest, ChangeResult } from './model/change.js'
 import type { ChangeKind } from './model/change-kind.js'
@@ -101,8 +102,8 @@ export async function findDueChange(family: FamilyContext): Promise<DueChange | 
     const explanation = `it's failed over from ${formatList(status.outage?.lost ?? skip.lost)}`
     return withoutChange('on-hold', explanation)
   }
-  requireReadableAndUnleased(family, status, next)
   const states = readableRegions(allRegions).map(({ state }) => state.document)
+  requireReadableAndUnleased(family, status, states, next)
   const attempts = Math.max(...states.map((state) => state.attempts))
   const isResuming = states.some(isUnfinished)
 
@@ -121,7 +122,7 @@ export async function findDueChange(family: FamilyContext): Promise<DueChange | 
   if (formerSecrets.length > 0)
     return withoutChange('blocked', describeFormerSecrets(formerSecrets))
 
-  const kind = isResuming ? repairKind() : rotationKind()
+  const kind = isResuming ? resumeKind() : rotationKind()
   return { family, kind, allRegions, scheduledAttempt: attempts + 1, next }
 }
 
@@ -136,7 +137,11 @@ export async function runDueChange(
   const request: ChangeRequest = { scheduledAttempt, reason, dryRun, confirm }
   const plan = await planChange(family, kind, request, allRegions)
   const objection = findObjection(plan, next)
-  if (objection === null) return confirmAndApply(plan)
+  if (objection === null)
+    return confirmAndApply(plan).catch((error) => {
+      const hasLostRace = error instanceof ConcurrentRunError
+      throw hasLostRace ? new JobOverlapError(error.code, error.text, error.remedy) : error
+    })
   await plan.sessions.close()
   return { ...resultWithoutChange(family, allRegions, 'blocked', plan.request.skip), ...objection }
 }
@@ -183,6 +188,7 @@ function findObjection(
 function requireReadableAndUnleased(
   family: FamilyContext,
   { family: name, regions }: Status,
+  states: readonly RegionState[],
   next: Step | null,
 ): void {
   for (const { error, inUse, killed } of regions) {
@@ -199,7 +205,10 @@ function requireReadableAndUnleased(
         `${name} is in use by ${inUse.holder}`,
         `If that run was killed, a job can go on after ${formatMinute(inUse.until)}.`,
       )
-      throw new ConcurrentRunError('IN_USE', message, stepAfterGivingWay(family))
+      const step = stepAfterGivingWay(family)
+      throw isLeasedByPerson(states, family.clock.now())
+        ? new ConcurrentRunError('IN_USE', message, step)
+        : new JobOverlapError('IN_USE', message, step)
     }
   }
 }

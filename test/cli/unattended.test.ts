@@ -1,6 +1,9 @@
 // What a run tells people who aren't at its terminal, and what it says about its role.
 import { afterAll, afterEach, expect, jest, test } from '@jest/globals'
 import { TerminalIo } from '../../src/cli/terminal/terminal-io.js'
+import { nonBlankLines } from '../../src/core/text/format.js'
+import { ConcurrentRunError } from '../../src/family/state/stored-state.js'
+import { Leases } from '../../src/rotation/apply/leases.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { PASSWORDS, Workspace } from '../harness/workspace.js'
@@ -31,6 +34,29 @@ test.each([
     outcome: 'failed',
     severity,
   })
+})
+
+test("a drill's notifications show its reason in their first line", async () => {
+  await using workspace = await Workspace.open('cloudhsm-cli', NOTIFY)
+  await runOnFleet(workspace.host(), `dr:failover --lost ${US} --reason drill-Q1`)
+  const { text } = JSON.parse(await workspace.read('messages'))
+  expect(text).toMatch(/^.*dr failover payments: done \(drill-Q1\)\n/)
+})
+
+test.each([
+  ['--due', []],
+  ['--due --all', []],
+  ['', ['IN_USE']],
+  ['--all', ['IN_USE']],
+])('"rotate start %s" that loses a race sends %j', async (flags, codes) => {
+  await using workspace = await Workspace.open('cloudhsm-cli', NOTIFY)
+  using _ = jest
+    .spyOn(Leases.prototype, 'take')
+    .mockRejectedValue(new ConcurrentRunError('IN_USE', 'another run has just written the state'))
+  const { exitCode } = await runOnFleet(workspace.host(), `rotate:start --yes ${flags}`.trim())
+  expect(exitCode).toBe(5)
+  const messages = await workspace.read('messages').catch(() => '')
+  expect(nonBlankLines(messages).map((line) => JSON.parse(line).code)).toEqual(codes)
 })
 
 test.each([

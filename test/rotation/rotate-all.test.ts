@@ -174,9 +174,36 @@ describe('while another run is in a hook', () => {
   test('of a family without a schedule, a job gives way only if something is due', async () => {
     const { run, hangInHook } = await dueFamilies({ hooks: true }, { a: [0], manual: [1] })
     await hangInHook('manual')
-    expect(codesOf(await run(JOB))).toEqual(['IN_USE', 'unscheduled'])
+    const results = await run(JOB)
+    expect(codesOf(results)).toEqual(['IN_USE', 'unscheduled'])
+    expect(notifiedFamilies(results)).toEqual(['a'])
     await run(JOB, ['a'])
     expect(codesOf(await run(JOB))).toEqual(['not-due', 'unscheduled'])
+  })
+
+  test.each([
+    ['a person', {}, ['b']],
+    ['a job', JOB, []],
+  ])('of %s, a job that gives way notifies for %j', async (_, request, notified) => {
+    const { run, hangInHook } = await dueFamilies()
+    await hangInHook('b', request)
+    const results = await run(JOB)
+    expect(codesOf(results)).toEqual(['IN_USE', 'IN_USE', 'IN_USE'])
+    expect(notifiedFamilies(results)).toEqual(notified)
+  })
+
+  test('of a family that is failed over, the families that wait send the notification', async () => {
+    const { world, run, open, hangInHook } = await dueFamilies(
+      { hooks: true },
+      { a: [0], b: [1, 4] },
+    )
+    await world.run(async (family) =>
+      failOver(await open(family, ['b'], skipping(US)), { lost: [US], confirm: world.confirm }),
+    )
+    await hangInHook('b', { skip: skipping(US) })
+    const results = await run(JOB)
+    expect(codesOf(results)).toEqual(['IN_USE', 'on-hold'])
+    expect(notifiedFamilies(results)).toEqual(['a'])
   })
 
   test("a person's --all stops no second family", async () => {
@@ -328,10 +355,10 @@ async function dueFamilies(
       world.run(async (family) =>
         resumeAll(await open(family, NAMES), { confirm: world.confirm, ...request }),
       ),
-    /** Starts a person's rotation of one family, and returns when it hangs in `after-change`. */
-    async hangInHook(name: string) {
+    /** Starts a rotation of one family, by default a person's. It hangs in `after-change`. */
+    async hangInHook(name: string, request: Partial<RotateAllRequest> = {}) {
       const { pid } = world.start(async (family) =>
-        rotateAll(await open(family, [name]), { confirm: world.confirm }),
+        rotateAll(await open(family, [name], request.skip), { confirm: world.confirm, ...request }),
       )
       world.calls.latencyMs = (call) =>
         call.pid === pid && call.name === 'after-change' ? DAY : 50
@@ -349,6 +376,10 @@ function outcomesOf(results: readonly CommandResult[]): string[] {
 /** Returns the code of each family's error, or its outcome if it has none. */
 function codesOf(results: readonly CommandResult[]): string[] {
   return results.map(({ outcome, error }) => error?.code ?? outcome)
+}
+
+function notifiedFamilies(results: readonly CommandResult[]): string[] {
+  return results.flatMap((result) => (resultNotice(result, changeView()) ? result.family : []))
 }
 
 /** Returns the commands with which the screen of these results ends. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { changeView } from '../../src/cli/views/change-result.js'
-import { renderResults } from '../../src/cli/views/command-result.js'
+import { failureNotice, renderResults } from '../../src/cli/views/command-result.js'
 import { renderPlans } from '../../src/cli/views/plan.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { failOver } from '../../src/dr/failover/failover.js'
@@ -12,6 +12,7 @@ import { type JobRequest, rotateIfDue } from '../../src/rotation/schedule.js'
 import { errorOf } from '../assertions/errors.js'
 import { expectScreen, textOf } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
+import { TWO_REGIONS } from '../world/each-call.js'
 import {
   ADMIN,
   ADMIN_SECRET,
@@ -53,6 +54,22 @@ describe('--due', () => {
     expect(await runJob(world)).toBe('done')
     expect((await errorOf(slow.resume().result())).code).toBe('IN_USE')
     expect(countPasswordsSet(world)).toBe(1)
+  })
+
+  test('a job that meets another at any call, even after the last stage, notifies nobody', async () => {
+    const errors: unknown[] = []
+    for (let nth = 1; ; nth++) {
+      const world = await rotatedWorld({ ...DAILY, ...TWO_REGIONS })
+      await world.time.pass(DAY)
+      world.calls.at({}, 'suspend', nth)
+      await startJob(world).stopped()
+      if (world.calls.all.length < nth) break
+      await startJob(world)
+        .result()
+        .catch((error) => errors.push(error))
+    }
+    expect(errors.length).toBeGreaterThan(10)
+    expect(errors.filter(failureNotice)).toEqual([])
   })
 
   test("a job resumes a killed one's rotation, but only when its lease has expired", async () => {

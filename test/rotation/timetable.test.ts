@@ -59,7 +59,7 @@ test('the Helm chart has the same minutes as the jobs on ECS', () => {
 })
 
 describe.each(NIGHTS)('with %s', (_, night) => {
-  test('a healthy night rotates every family once, and pages nobody', async () => {
+  test('a healthy night rotates every family once, and sends only "done"', async () => {
     const site = await dueSite(night)
     const { jobs, checks } = await playNight(site, night)
     for (const world of site.worlds) {
@@ -68,12 +68,7 @@ describe.each(NIGHTS)('with %s', (_, night) => {
       expect(refusedLogins(world)).toBe(0)
     }
     expect(failingExitCodes(jobs)).toEqual([])
-    expect(
-      jobs
-        .flat()
-        .filter(isCritical)
-        .map(({ family }) => family),
-    ).toEqual([])
+    expect(noticesOf(jobs).sort()).toEqual(['cards: done', 'payments: done', 'signing: done'])
     expect(metricsOf(checks)).not.toMatch(/region_works\{.* 0|needs_attention\{.* 1/)
   })
 
@@ -123,6 +118,17 @@ test("the metrics show a run that is forgotten at the admin's login, before it h
   expect(metricsOf([await world.run(checkFamily)])).toMatch(/rotation_open\{.* 1/)
   await forgotten.resume().result()
   expect(metricsOf([await world.run(checkFamily)])).toMatch(/rotation_open\{.* 0/)
+})
+
+test("each job of a night reports a person's forgotten run, and only for that family", async () => {
+  const night = { hookMinutes: 1 }
+  const site = await dueSite(night)
+  const signing = site.worlds[1] as World
+  signing.calls.latencyMs = (call) => (isHook(call) ? DAY : 50)
+  signing.startChange('rotate')
+  await site.time.pass(MINUTE)
+  const { jobs } = await playNight(site, night)
+  expect(noticesOf(jobs)).toEqual(REGIONS.map(() => 'signing: failed'))
 })
 
 /** The families of one lockstep.yaml. Each has a world of its own, and so its own applications. */
@@ -208,6 +214,14 @@ function openFamilies({ worlds }: Site, ...skipped: string[]): Promise<Families>
 function failingExitCodes(jobs: readonly CommandResult[][]): number[] {
   const codes = jobs.map((results) => exitCodeFor(aggregateResults(results)))
   return codes.filter((code) => code !== 0 && code !== 5)
+}
+
+/** Returns the family and the outcome of each notification that jobs send. */
+function noticesOf(jobs: readonly CommandResult[][]): string[] {
+  return jobs.flat().flatMap((result) => {
+    const notice = resultNotice(result, changeView())
+    return notice ? `${result.family}: ${notice.outcome}` : []
+  })
 }
 
 function isCritical(result: CommandResult): boolean {

@@ -10,7 +10,11 @@ import {
   OUTCOMES,
   sortByOutcome,
 } from '../../family/results/command-result.js'
-import { ConcurrentRunError, LeaseLostError } from '../../family/state/stored-state.js'
+import {
+  ConcurrentRunError,
+  JobOverlapError,
+  LeaseLostError,
+} from '../../family/state/stored-state.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
@@ -134,13 +138,14 @@ export function resultNotice<Result extends CommandResult>(
 ): NoticeView | null {
   if (result instanceof FailedResult && !gaveWay(result)) return failureNotice(result.error)
   const { outcome, error, findings } = result
-  if (!OUTCOMES[outcome].notifies) return null
+  if (!OUTCOMES[outcome].notifies || error instanceof JobOverlapError) return null
   const cause = error ?? findings.find(({ severity }) => severity !== 'note')
   return { outcome, code: cause?.code ?? null, lines: renderResults([result], view) }
 }
 
-/** Builds the notification for an error that a run has thrown. */
-export function failureNotice(error: unknown): NoticeView {
+/** Builds the notification for an error that a run has thrown. Null if it gets none. */
+export function failureNotice(error: unknown): NoticeView | null {
+  if (error instanceof JobOverlapError) return null
   const wasTakenOver = error instanceof LeaseLostError
   return {
     outcome: 'failed',

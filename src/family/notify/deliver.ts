@@ -59,7 +59,7 @@ async function publishToTopic({
   signal,
 }: Delivery): Promise<null> {
   const { PublishCommand } = await import('@aws-sdk/client-sns')
-  const { outcome } = message
+  const { outcome, text } = message
   let arn = receiver.value
   if (parseArn(arn) === null) {
     const caller = parseArn(await family.aws.fetchCallerArn(scope))
@@ -67,9 +67,13 @@ async function publishToTopic({
   }
   const command = new PublishCommand({
     TopicArn: arn,
-    Subject: firstLine(message.text).slice(0, MAX_SUBJECT_LENGTH),
+    // A reason can have any character, and SNS must not refuse the message because of one.
+    Subject: firstLine(text)
+      .replace(/[^ -~]/gu, '?')
+      .slice(0, MAX_SUBJECT_LENGTH),
     // MessageStructure isn't used, because AWS doesn't say what a subscription's filter would see.
-    Message: JSON.stringify(message, null, 2),
+    // So an email shows this JSON as it is, in which only `lines` is easy to read.
+    Message: JSON.stringify({ lines: text.split('\n'), ...message }, null, 2),
     MessageAttributes: { outcome: { DataType: 'String', StringValue: outcome } },
   })
   const client = await family.aws.sns(scope)

@@ -19,6 +19,8 @@ export interface Notice extends Pick<Notification, 'outcome' | 'code'> {
 /** The command that sends a notice. */
 interface Sender {
   readonly command: string
+  /** The text of `--reason`, which alone tells a drill from an outage. */
+  readonly reason?: string | undefined
   /** The lost and skipped Regions, which must not be called. */
   readonly excluded: readonly RegionName[]
   /** Whether a person sees the result. */
@@ -33,7 +35,7 @@ const DELIVERY_TIMEOUT_SECONDS = 10
  */
 export async function notify(
   family: FamilyContext,
-  { command, excluded, isWatched }: Sender,
+  { command, reason, excluded, isWatched }: Sender,
   notice: Notice,
 ): Promise<void> {
   const { outcome, code, lines } = notice
@@ -42,7 +44,7 @@ export async function notify(
   // `isSimulated` can only fail if the endpoint looks like the simulator's, so assume that it is.
   const simulated = await family.aws.isSimulated(members[0]).catch(() => true)
   const subject = `${simulated ? 'SIMULATOR ' : ''}lockstep ${command} ${name}: ${outcome}`
-  const text = [subject, ...lines].map(printable).join('\n')
+  const text = [reason ? `${subject} (${reason})` : subject, ...lines].map(printable).join('\n')
   const at = isoTime(family.clock.now())
   const severity = severityOf(notice, isWatched)
   const message = { text, family: name, command, outcome, code, severity, simulated, at }

@@ -22,6 +22,12 @@ export class LeaseLostError extends LockstepError {}
  */
 export class ConcurrentRunError extends LockstepError {}
 
+/**
+ * A job's `ConcurrentRunError` that sends no notification, since the other run reports for itself.
+ * That doesn't apply to a person's run, which may have been forgotten at a prompt.
+ */
+export class JobOverlapError extends ConcurrentRunError {}
+
 /** One Region's state as this run last read or wrote it. The methods throw `LockstepError`. */
 export class StoredState {
   /** The parsed state. Empty if the stored one is damaged, which the first update then replaces. */

@@ -28,6 +28,7 @@ import {
   hasSameDecision,
   isKnownCredential,
   isPending,
+  isUnfinished,
   mergeHistories,
   pruneHistory,
 } from '../../family/state/history.js'
@@ -140,10 +141,9 @@ export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promis
     if (!goal.isRestartOnlyUndo) markPublished(draft, stage, goal)
     if (stage.family.settings.hasMisplacedAfterChange && isAfterChangeOwed(draft)) return
     draft.changing = null
-    // After an undo or a failover, the Region may still wait for the rotation. Keep its history and
-    // its count of attempts until then.
+    // After an undo or a failover, the Region may still wait for the rotation. Keep its history
+    // until then.
     if (isPending(draft)) return
-    draft.attempts = 0
 
     // A cluster that is restored from a backup needs the admin's password of that day. So
     // `admin-state` is never pruned, and fills a secret's 64 KB after about 120 rotations.
@@ -165,7 +165,10 @@ export function recordRelease(
   return run.leases.release((draft, region) => {
     markEnded(draft, run, endedAt)
     const begun = run.progress.begun.get(region)
-    if (begun === undefined || draft.changing === null) return
+    if (begun === undefined) return
+    // The count is kept until now, since it's how others tell a job's lease from a person's.
+    if (!isUnfinished(draft)) draft.attempts = 0
+    if (draft.changing === null) return
     const { stage, goal } = begun
     draft.changing.error = pause ? new UntrustedText(pause.code) : undefined
     // A write whose answer was lost may have marked applications as stopped that nothing has

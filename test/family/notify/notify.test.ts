@@ -5,7 +5,7 @@ import { json } from 'node:stream/consumers'
 import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals'
 import { Outbox } from '../../../src/cli/outbox.js'
 import { TerminalIo } from '../../../src/cli/terminal/terminal-io.js'
-import { failureNotice } from '../../../src/cli/views/command-result.js'
+import { failureNotice, type NoticeView } from '../../../src/cli/views/command-result.js'
 import { Message } from '../../../src/core/errors/errors.js'
 import { type Clock, systemClock } from '../../../src/core/io/clock.js'
 import { LockstepCommand } from '../../../src/core/steps/command.js'
@@ -65,6 +65,16 @@ test("a topic's name gets one message, in the account of the family's role", asy
       attributes: { outcome: 'paused' },
     },
   ])
+})
+
+test('a message on SNS begins with its lines, and its subject has as much of the reason as fits', async () => {
+  const reason = `Übung ${'x'.repeat(150)}`
+  await send(['sns:ops'], { reason })
+  const [{ subject, message } = { subject: '', message: '' }] = (await readSnsMessages()) ?? []
+  expect(subject).toMatch(/^SIMULATOR lockstep repair payments: paused \(\?bung x+$/)
+  const lines = [`SIMULATOR lockstep repair payments: paused (${reason})`, '<!channel>\\x07']
+  expect(Object.entries(JSON.parse(message))[0]).toEqual(['lines', lines])
+  expect(JSON.parse(message)).toMatchObject({ text: lines.join('\n'), severity: 'critical' })
 })
 
 test("the next Region's topic and secret stand in for those that don't answer", async () => {
@@ -185,7 +195,7 @@ test('a job that was taken over is critical, unlike one that has lost a race', a
   await notify(
     family,
     { command: 'rotate start', excluded: [], isWatched: false },
-    { ...notice, lines: [] },
+    { ...(notice as NoticeView), lines: [] },
   )
   expect(posted).toMatchObject([{ code: 'IN_USE', severity: 'critical' }])
 })
@@ -193,12 +203,17 @@ test('a job that was taken over is critical, unlike one that has lost a race', a
 /** Notifies of a pause, and returns the warnings. */
 async function send(
   receivers: string[],
-  { keys, skip = [], clock = systemClock }: { keys?: object; skip?: string[]; clock?: Clock } = {},
+  {
+    keys,
+    skip = [],
+    clock = systemClock,
+    reason,
+  }: { keys?: object; skip?: string[]; clock?: Clock; reason?: string } = {},
 ): Promise<string[]> {
   const io = new RecordingIo()
   await notify(
     openFamily(settingsWith({ notify: receivers, ...keys }), io, { services: { clock } }),
-    { command: 'repair', excluded: skipping(...skip).regions, isWatched: false },
+    { command: 'repair', reason, excluded: skipping(...skip).regions, isWatched: false },
     { outcome: 'paused', code: 'WRITE_FAILED', lines: ['<!channel>\u0007'] },
   )
   return io.warnings
