@@ -61,7 +61,7 @@ export async function requireNoRecord(path: string): Promise<void> {
   const text = await readText(path).catch(() => '')
   if (extractRecordJson(text) === null) return
   const remedy = 'In --out, name another file.'
-  throw new LockstepError('FILE_UNUSABLE', `${path} is the record of a drill`, remedy)
+  throw new LockstepError('FILE_UNUSABLE', `${path} is the record of an outage or drill`, remedy)
 }
 
 /**

@@ -254,7 +254,7 @@ describe('disaster recovery', () => {
     )
     await writeFile(out, damaged)
     expect((await run(failover, '--out', out)).stderr).toMatch(/^✖ .* is a damaged record/)
-    expect((await run('check payments --out', out)).stderr).toContain('is the record of a drill')
+    expect((await run('check payments --out', out)).stderr).toContain('record of an outage')
     await writeFile(out, '')
     await run('repair payments -y')
     await fleet.fault('failures', '--user=CU:app_crypto', '--count=5', '--region=eu-west-1')

@@ -10,6 +10,7 @@ import {
   formatSecond,
   pluralize,
   shortenList,
+  uncapitalize,
 } from '../../core/text/format.js'
 import { formatJson } from '../../core/text/printable.js'
 import { failoverResults, hasSucceeded, resultsByFamily, runsOf } from '../../dr/record/record.js'
@@ -123,7 +124,7 @@ function problemsOfFamily(family: string, runs: readonly RunRecord[]): Marked[] 
         ([to, group]) =>
           `${to} lacked ${pluralize(group.length, 'key')}, which the ${run} didn't copy: ${listLabels(group)}.`,
       ),
-      !hasSucceeded(outcome) && `The ${run} ${OUTCOMES[outcome].text}${causeOf(result)}.`,
+      !hasSucceeded(outcome) && `The ${run} ${describeOutcome(outcome, [result])}.`,
     ]
   })
   return warnings(...sentences)
@@ -135,13 +136,20 @@ function shownOutcome(command: RunRecord['command'], result: FamilyRecord): RunR
   return isPartialFailover && !hasWorkingRegion(result) ? 'failed' : result.outcome
 }
 
-/** Returns why a run didn't succeed, after a colon, or nothing if the record doesn't say. */
-function causeOf({ error, findings, regions }: FamilyRecord): string {
-  const causes = error ? [error] : findings.filter(({ severity }) => severity !== 'note')
-  if (causes.length > 0) return `: ${shortenList(causes.map(headlineOf), '; ', 2)}`
-  return regions.length > 0 && regions.every(({ hsms }) => hsms === 0)
-    ? ': only cold Regions were left'
-    : ''
+/** Says how a run has ended, and after a colon why, if these families' results say that. */
+function describeOutcome(outcome: RunRecord['outcome'], results: readonly FamilyRecord[]): string {
+  const { text } = OUTCOMES[outcome]
+  const causes = [...new Set(results.flatMap(causesOf))]
+  return causes.length > 0 ? `${text}: ${shortenList(causes, '; ', 2)}` : text
+}
+
+/** Returns why a run didn't succeed. If nothing went wrong in a partial one, it returns what is left. */
+function causesOf({ outcome, error, findings, regions, next }: FamilyRecord): string[] {
+  const problems = error ? [error] : findings.filter(({ severity }) => severity !== 'note')
+  if (problems.length > 0) return problems.map(headlineOf)
+  if (regions.length > 0 && regions.every(({ hsms }) => hsms === 0))
+    return ['only cold Regions were left']
+  return outcome === 'partial' && next ? [uncapitalize(next.instruction).replace(/[:.]$/, '')] : []
 }
 
 /** Shows what the failovers have seen of each Region, in one table for all families. */
@@ -252,9 +260,11 @@ function commandsSection(runs: readonly RunRecord[]): Content {
 
 function verdictOnRun({ command, families, outcome }: RunRecord): Verdict {
   const failed = families.filter((result) => shownOutcome(command, result) === 'failed')
-  if (failed.length === 0) return OUTCOMES[outcome]
   if (failed.length === families.length) return OUTCOMES.failed
-  return { tone: 'failed', text: `failed for ${listFamilies(failed)}` }
+  if (failed.length > 0) return { tone: 'failed', text: `failed for ${listFamilies(failed)}` }
+  if (outcome !== 'partial') return OUTCOMES[outcome]
+  const unfinished = families.filter((result) => !hasSucceeded(result.outcome))
+  return { ...OUTCOMES.partial, text: describeOutcome(outcome, unfinished) }
 }
 
 /** Draws the lines to sign on. It repeats what is signed, since it may be printed on a later page. */

@@ -30,6 +30,11 @@ test('a record says "recovered" only after the failback, whatever its reason, an
   const page = await drill.firstPage()
   expect(page).toContain(RECOVERED)
   expect(page).toContain('A rotation was interrupted')
+  // Both the list of problems and the table of commands say what is left.
+  expect(page?.match(/left something to do[^<]*/g)).toEqual([
+    expect.stringMatching(/: .*finish the rotation\.$/),
+    expect.stringMatching(/: .*finish the rotation$/),
+  ])
   expect(page).toMatch(/failback \(command 2\) (failed|paused)/)
   const sections = page?.split('<h2>') ?? []
   expect(sections.filter((text) => text.includes(`made-in-${EU}`))).toEqual([
