@@ -2,6 +2,7 @@
 
 import type { KeyEvent, RunEvent } from '../../core/io/io.js'
 import { userName } from '../../core/model/hsm-user.js'
+import { isHookName } from '../../family/settings/settings.js'
 import { formatLocation } from '../../hsm/api/target.js'
 import { isTargetUnverified, type Progress, type TargetEvent } from './progress.js'
 import {
@@ -33,7 +34,7 @@ export function logLines(progress: Progress, event: RunEvent, verbose: boolean):
       // Most repairs and failovers have nothing to publish.
       return event.phase === 'publish' ? [] : [phaseTitle(progress)]
     case 'phase-ended':
-      if (progress.hookRegion) return [describeEndedHook(progress)]
+      if (isHookName(event.phase)) return [describeEndedHook(progress, event.phase)]
       return event.phase === 'login-again' ? describeWorkingRegions(progress) : []
     case 'phase-failed':
       return [

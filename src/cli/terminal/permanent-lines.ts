@@ -83,7 +83,7 @@ function describeSuccess(progress: Progress): string[] {
       return isOneOfSeveral || plan === null ? [] : ['Checked the current passwords']
     case 'before-change':
     case 'after-change':
-      return [describeEndedHook(progress)]
+      return [describeEndedHook(progress, progress.phase)]
     case 'set':
       return progress.summarizesTargets ? countByCommand(progress) : []
     case 'publish':

@@ -4,6 +4,7 @@ import type { RegionName } from '../../core/ids.js'
 import type { KeyEvent, Phase, RunEvent } from '../../core/io/io.js'
 import { userName } from '../../core/model/hsm-user.js'
 import { formatDuration, formatList } from '../../core/text/format.js'
+import type { HookName } from '../../family/settings/settings.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { formatLocation } from '../../hsm/api/target.js'
 import type { Verdict } from '../render/style.js'
@@ -73,12 +74,14 @@ export function describeFailedPhase(progress: Progress, isCanceled: boolean): st
 }
 
 /** Says what the hook has done that has just succeeded, and how long it took. */
-export function describeEndedHook(progress: Progress): string {
-  const { phase, hookRegion } = progress
-  let verb = 'Started'
-  if (phase === 'before-change') verb = 'Stopped'
-  else if (hookRegion && keepsRunning(progress, hookRegion)) verb = 'Restarted'
-  return `${verb} applications${regionSuffix(progress)} (${phaseDuration(progress)})`
+export function describeEndedHook(progress: Progress, hook: HookName): string {
+  const { hookRegion } = progress
+  const wereRunning = hookRegion !== undefined && keepsRunning(progress, hookRegion)
+  const effects: Record<HookName, string> = {
+    'before-change': 'Stopped applications',
+    'after-change': wereRunning ? 'Restarted applications' : 'Started applications',
+  }
+  return `${effects[hook]}${regionSuffix(progress)} (${phaseDuration(progress)})`
 }
 
 /** Tells whether a Region's applications run throughout its stage, as with alternating users. */

@@ -30,6 +30,11 @@ export const HOOK_NAMES = ['before-change', 'after-change'] as const
 /** One of `HOOK_NAMES`. */
 export type HookName = (typeof HOOK_NAMES)[number]
 
+/** Tells whether a name, such as that of a phase, is one of `HOOK_NAMES`. */
+export function isHookName(name: string): name is HookName {
+  return HOOK_NAMES.some((hook) => hook === name)
+}
+
 /** One entry of `notify`. `value` is what follows the colon, and may contain a credential. */
 export interface Receiver {
   readonly kind: 'sns' | 'webhook' | 'command'
