@@ -1,6 +1,7 @@
 // The first half of `lockstep init`: finds a group of clones, and adds them to lockstep.yaml.
 import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { isMap, parseDocument, stringify } from 'yaml'
 import { LockstepError, Message, throwIfInterrupted } from '../core/errors/errors.js'
 import { rerunStep } from '../core/io/io.js'
@@ -137,7 +138,7 @@ function requireSameFamily(
     '--user': users.every((user) => settings.users.map(formatUser).includes(user)),
     '--cluster': refs.every((ref) => members.some(({ clusterId }) => clusterId === ref.clusterId)),
     '--profile': agreesWithProfiles(settings, profiles),
-    '--state': !location || location.value === settings.state.value,
+    '--state': !location || isDeepStrictEqual(location, settings.state),
     '--secret': !secret || secret.replaceAll('{family}', name) === settings.secret,
     '--alternate': !alternate || settings.alternate,
   }

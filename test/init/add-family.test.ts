@@ -113,6 +113,15 @@ describe('init', () => {
     ])
   })
 
+  test("a state of another kind doesn't match, even with the same name", async () => {
+    const family = `{source: ${A}, users: [old], state: 'file:/states'}`
+    await writeFile(file, `version: 1\nfamilies: {old: ${family}}${DEFAULTS}`)
+    const initWith = (state: string) =>
+      addFamily(namedClusters(), { name: 'old', users: [], state, file })
+    expect(await initWith('file:/states')).toBeNull()
+    expect((await errorOf(initWith('secretsmanager:/states'))).message).toContain('--state')
+  })
+
   test("one --profile can't replace the profiles that tell a family's accounts apart", async () => {
     async function initWith(keys: string) {
       const family = `{profile: prod, source: ${A}, users: [old], ${keys}}`

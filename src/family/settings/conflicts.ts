@@ -16,7 +16,7 @@ import {
   scopeOf,
   secretIn,
 } from './settings.js'
-import { STATE_KINDS } from './state-location.js'
+import { STATE_KINDS, type StateLocation } from './state-location.js'
 
 /** A key whose value is well-formed, but doesn't fit the other settings. */
 interface Conflict {
@@ -217,18 +217,18 @@ function listRegionUses(family: FamilySettings): ResourceUse[] {
   const { state, users, adminState } = family
   const group = adminGroup(family)
   const uses: ResourceUse[] = []
-  if (STATE_KINDS[state.kind].isOnHost) uses.push({ key: 'state', resource: state.value })
+  if (STATE_KINDS[state.kind].isOnHost) uses.push({ key: 'state', resource: resourceOf(state) })
   if (adminState && STATE_KINDS[adminState.kind].isOnHost)
-    uses.push({ key: 'admin-state', resource: adminState.value, group })
+    uses.push({ key: 'admin-state', resource: resourceOf(adminState), group })
   for (const region of family.regions) {
     const account = accountOrProfile(scopeOf(family, region))
     if (!STATE_KINDS[state.kind].isOnHost) {
-      uses.push({ key: 'state', resource: `${state.value} in ${region}`, account })
+      uses.push({ key: 'state', resource: `${resourceOf(state)} in ${region}`, account })
     }
     if (adminState && !STATE_KINDS[adminState.kind].isOnHost) {
       uses.push({
         key: 'admin-state',
-        resource: `${adminState.value} in ${region}`,
+        resource: `${resourceOf(adminState)} in ${region}`,
         account,
         group,
       })
@@ -239,6 +239,11 @@ function listRegionUses(family: FamilySettings): ResourceUse[] {
       uses.push({ key: 'secret', resource: `${name} in ${region}`, account })
   }
   return uses
+}
+
+/** Names a state with its kind. A secret has only its name, so that it collides with other secrets. */
+function resourceOf({ kind, value }: StateLocation): string {
+  return STATE_KINDS[kind].isAwsSecret ? value : `${kind}:${value}`
 }
 
 function listClusterUses(family: FamilySettings): ResourceUse[] {
