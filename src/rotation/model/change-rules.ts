@@ -22,10 +22,14 @@ interface ChangeRules {
    * Whether its only aim is to get applications running, with whichever password. Such a change:
    * - stops only applications that don't work anyway, so its plan needn't warn of that.
    * - takes another run's leases without `--take-over`, but never replaces a damaged state.
-   * - goes on despite a failed `before-change`, AWS credentials that end soon, or a key that can't
-   *   be shared.
+   * - has only its kind's own blockers for the whole family. So it doesn't check the hooks' syntax
+   *   or commands, or that the users exist, and it may have only cold Regions.
+   * - goes on despite a failed `before-change`, AWS credentials that end soon or can't be renewed,
+   *   or a key that can't be shared.
    * - counts a stage that was undone as a success.
-   * - doesn't report a cluster that has missed a rotation of the inactive user.
+   * - restores a lost user from another Region only if that has the first cluster to be set.
+   * - reports a crypto user that it has had to create, without listing that user's keys.
+   * - doesn't report a new cluster, or one that has missed a rotation of the inactive user.
    */
   readonly isEmergency: boolean
   /** Whether it needs `--take-over` to begin while an earlier change is unfinished. */

@@ -4,7 +4,7 @@ import type { CommandResult } from '../../../src/family/results/command-result.j
 import { rotateIfDue } from '../../../src/rotation/schedule.js'
 import { commandsIn } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
-import { B, EU, type Layout, US, USER } from '../../world/layout.js'
+import { AP, B, EU, type Layout, US, USER } from '../../world/layout.js'
 import { failBackOne, failOverOne } from '../../world/recovery.js'
 import { rotatedWorld, World } from '../../world/world.js'
 
@@ -97,6 +97,13 @@ describe('with CMU, a user that a whole cluster has lost is copied', () => {
     world.calls.at({ name: 'replicate' }, 'kill-before')
     await world.startChange('repair').stopped()
     expect(summarize(world, await world.change('repair', { takeOver: true }))).toEqual(COPIED)
+  })
+
+  test('from the clone that has accepted the password, and not from one that has another', async () => {
+    const clusters = [US_CLUSTER, EU_CLUSTER, { region: AP, hsms: 2 }]
+    const world = await lostIn(US, { clusters })
+    world.hsms.setPassword(USER, new Secret('set-by-hand'), EU)
+    expect(summarize(world, await world.change('repair'))).toEqual(COPIED)
   })
 
   test("from the clone's second HSM, if the first refuses the password", async () => {

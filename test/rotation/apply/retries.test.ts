@@ -51,6 +51,16 @@ describe('a fault of AWS', () => {
     expect(Math.round((world.time.now() - BEGINNING) / MINUTE)).toBe(minutes)
   })
 
+  test('once applications run again, a fault pauses the run without a retry', async () => {
+    const world = await rotatedWorld(HOOKS)
+    world.calls.at({ name: 'after-change', region: US }, () =>
+      world.calls.at({ name: 'login' }, () => world.cloud.disturb([US], 'outage', 60 * MINUTE)),
+    )
+    expect((await world.change('rotate')).error?.code).toBe('AWS_UNREACHABLE')
+    expect(world.applicationsWork(US)).toBe(true)
+    expect(world.events.filter(({ type }) => type === 'warning')).toEqual([])
+  })
+
   test("a stage doesn't wait for AWS in order to stop a Region", async () => {
     const world = await rotatedWorld(HOOKS)
     world.calls.at({ name: 'ping', region: EU }, () =>
