@@ -1,7 +1,12 @@
 # The jobs' image, which is the same for every site: entrypoint.sh takes the settings when a job starts.
 # This folder needs lockstep's tarball. Build it with BuildKit, which is the default since Docker 23.
 
+# kubectl may differ from your clusters by one minor version.
+ARG KUBECTL_VERSION=v1.34.3
+
 # The base images are named by tag and not by digest, so two builds may get different ones.
+FROM registry.k8s.io/kubectl:${KUBECTL_VERSION} AS kubectl
+
 FROM node:24-bookworm-slim AS package
 # This folder exists only in this stage. With a file as its target, COPY would hide a second tarball.
 COPY cloudhsm-lockstep-*.tgz /tmp/package/
@@ -26,10 +31,9 @@ RUN apt-get update \
 COPY --from=package /usr/local/bin/node /usr/local/bin/node
 COPY --from=package /opt/lockstep /opt/lockstep
 
-# The recipes' hooks call these two. kubectl may differ from your clusters by one minor version.
-# Add any other program that your hooks need here.
+# The recipes' hooks call these two. Add any other program that your hooks need here.
 COPY --from=public.ecr.aws/aws-cli/aws-cli:2.37.12 /usr/local/aws-cli /usr/local/aws-cli
-COPY --from=registry.k8s.io/kubectl:v1.34.3 /bin/kubectl /usr/local/bin/kubectl
+COPY --from=kubectl /bin/kubectl /usr/local/bin/kubectl
 RUN ln -s /usr/local/aws-cli/v2/current/bin/aws /usr/local/bin/aws
 
 ENV PATH=/opt/lockstep/bin:/usr/local/bin:/usr/bin:/bin HOME=/scratch TMPDIR=/scratch AWS_PAGER=
