@@ -102,8 +102,14 @@ describe('with CMU, a user that a whole cluster has lost is copied', () => {
   test('from the clone that has accepted the password, and not from one that has another', async () => {
     const clusters = [US_CLUSTER, EU_CLUSTER, { region: AP, hsms: 2 }]
     const world = await lostIn(US, { clusters })
-    world.hsms.setPassword(USER, new Secret('set-by-hand'), EU)
+    const other = new Secret('set-by-hand')
+    world.hsms.setPassword(USER, other, EU)
+    let hasSpread = false
+    world.calls.onArrived = () => {
+      hasSpread ||= world.hsms.in(US).some(({ hsmId }) => world.hsms.accept(USER, other, hsmId))
+    }
     expect(summarize(world, await world.change('repair'))).toEqual(COPIED)
+    expect(hasSpread).toBe(false)
   })
 
   test("from the clone's second HSM, if the first refuses the password", async () => {
