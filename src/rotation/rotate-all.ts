@@ -25,7 +25,6 @@ import {
   unchangedResult,
 } from '../family/results/command-result.js'
 import { asksForPassphrase } from '../family/settings/settings.js'
-import { isLeasedByPerson } from '../family/state/lease.js'
 import { ConcurrentRunError, JobOverlapError } from '../family/state/stored-state.js'
 import { confirmBatch, hasUsablePlan, planBatch, replanAndApply } from './batch-plan.js'
 import {
@@ -58,10 +57,10 @@ interface Hold {
   /** Set if a job has found another run's lease on the family, which is no cause for an alert. */
   readonly isInUse?: true
   /**
-   * Whether that run is a person's, in a family that jobs leave alone. Such a family sends no
-   * notification, so those that wait for it must.
+   * Whether the families that wait for that run must notify. They must if jobs leave its own family
+   * alone, since the run is then a person's, and that family sends nothing.
    */
-  readonly isUnreported?: boolean
+  readonly mustNotify?: boolean
 }
 
 /** The families that hold the others back. */
@@ -126,6 +125,7 @@ export async function resumeAll(
     const snapshot = await readFamily(family, skip)
     const { regions } = computeStatus(family, snapshot.allRegions, snapshot.skip)
     if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) return null
+    // `resumeKind` would warn of each family that is merely behind.
     return planChange(family, { ...repairKind(), isResume: true }, { ...request, skip })
   })
 }
@@ -226,7 +226,7 @@ async function resultIfHeldBack(
   if (reasonToHold(result.status) !== null) return null
   if (hold.isInUse) {
     const message = `not begun, because ${hold.reason}`
-    throw hold.isUnreported
+    throw hold.mustNotify
       ? new ConcurrentRunError('IN_USE', message, hold.next)
       : new JobOverlapError('IN_USE', message, hold.next)
   }
@@ -261,16 +261,13 @@ async function readHold(
   const { allRegions, skip } = snapshot
   const status = computeStatus(family, allRegions, skip)
   // This comes first, since a healthy run also has stopped applications while it's in a stage.
-  if (isJob && status.regions.some(({ inUse }) => inUse)) {
-    const states = readableRegions(allRegions).map(({ state }) => state.document)
-    const isLeftAlone = !settings.everyMs || status.outage !== null
+  if (isJob && status.regions.some(({ inUse }) => inUse))
     return {
       reason: `another run is working on ${settings.name}`,
       next: stepAfterGivingWay(family),
       isInUse: true,
-      isUnreported: isLeftAlone && isLeasedByPerson(states, family.clock.now()),
+      mustNotify: !settings.everyMs || status.outage !== null,
     }
-  }
   const lost = readableRegions(allRegions).filter(({ name }) => skip.lost.includes(name))
   const reason = reasonToHold(status) ?? reasonToHoldInOutage(settings.name, lost)
   return reason === null ? null : { reason, next: nextStep(family, allRegions, skip) }

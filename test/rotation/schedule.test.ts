@@ -130,6 +130,26 @@ describe('--due', () => {
     expect(await runJob(world)).toBe('done')
   })
 
+  test("a last attempt that is killed after it has finished doesn't block the next rotation", async () => {
+    const world = await rotatedWorld({ ...DAILY, ...TWO_REGIONS, hooks: true })
+    await world.time.pass(DAY)
+    const mend = world.calls.at({ name: 'before-change' }, 'deny', 'always')
+    for (let attempt = 1; attempt < 4; attempt++) expect(await runJob(world)).toBe('paused')
+    mend()
+    const stop = world.calls.at(
+      {},
+      (call) => {
+        if (world.state(EU)?.decisions.at(-1)?.endedAt) call.fault = 'kill-before'
+      },
+      'always',
+    )
+    await startJob(world).stopped()
+    stop()
+    expect(world.state(EU)?.lease).not.toBeNull()
+    await world.time.pass(DAY)
+    expect(await runJob(world)).toBe('done')
+  })
+
   test("jobs that succeed don't count toward the limit", async () => {
     const world = await dueWorld({ settings: { everyMs: 10 * MINUTE } })
     expect(await runJobs(world, 5)).toEqual(Array(5).fill('done'))

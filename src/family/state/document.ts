@@ -170,7 +170,7 @@ export const stateSchema = z.strictObject({
   changing: changingSchema.nullable(),
   /**
    * How many scheduled jobs in a row have taken the lease without finishing. A run that a person
-   * starts resets it to 0.
+   * starts resets it to 0. A job's lease never has 0, even if that job has just finished.
    */
   attempts: z.int().nonnegative(),
   clusters: z.record(z.string().refine(isClusterId), clusterRecordSchema),

@@ -23,8 +23,9 @@ export class LeaseLostError extends LockstepError {}
 export class ConcurrentRunError extends LockstepError {}
 
 /**
- * A job's `ConcurrentRunError` that sends no notification, since the other run reports for itself.
- * That doesn't apply to a person's run, which may have been forgotten at a prompt.
+ * The `ConcurrentRunError` of a job that has lost a race, or has found another job's lease. It sends
+ * no notification, since that happens on healthy nights. If the other job was killed, its scheduler
+ * and the alerts report that. Nothing would report a person's forgotten run, so that isn't one.
  */
 export class JobOverlapError extends ConcurrentRunError {}
 

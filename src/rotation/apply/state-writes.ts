@@ -141,9 +141,11 @@ export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promis
     if (!goal.isRestartOnlyUndo) markPublished(draft, stage, goal)
     if (stage.family.settings.hasMisplacedAfterChange && isAfterChangeOwed(draft)) return
     draft.changing = null
-    // After an undo or a failover, the Region may still wait for the rotation. Keep its history
-    // until then.
+    // After an undo or a failover, the Region may still wait for the rotation. Keep its history and
+    // its count of attempts until then.
     if (isPending(draft)) return
+    // A job's count isn't 0 until it releases the lease, since that tells its lease from a person's.
+    draft.attempts = Math.min(draft.attempts, 1)
 
     // A cluster that is restored from a backup needs the admin's password of that day. So
     // `admin-state` is never pruned, and fills a secret's 64 KB after about 120 rotations.
@@ -166,7 +168,6 @@ export function recordRelease(
     markEnded(draft, run, endedAt)
     const begun = run.progress.begun.get(region)
     if (begun === undefined) return
-    // The count is kept until now, since it's how others tell a job's lease from a person's.
     if (!isUnfinished(draft)) draft.attempts = 0
     if (draft.changing === null) return
     const { stage, goal } = begun
