@@ -89,7 +89,7 @@ export function renderStatus(
       ...listPlainLines(families, (status) => [
         // The state doesn't say what went wrong in a stage that was undone.
         isPausedOutsideOutage(status) &&
-          "The run's log says why it stopped, for example because a hook failed.",
+          "The run's log says why it paused, and has the output of any hook.",
       ]),
     ],
     renderSteps(...mostUrgentSteps(byUrgency(families))),
@@ -181,7 +181,10 @@ function describeRun(regions: readonly RegionStatus[]): string {
   const leases = regions.flatMap(({ inUse }) => inUse ?? [])
   if (leases.length > 0)
     return wasProbablyKilled(leases) ? 'was probably killed' : 'is running or was killed'
-  return regions.some(({ killed }) => killed) ? 'was killed' : 'is unfinished'
+  if (regions.some(({ killed }) => killed)) return 'was killed'
+  return regions.some(({ hasExpiredLease }) => hasExpiredLease)
+    ? 'was probably killed'
+    : 'is unfinished'
 }
 
 /** Tells whether a run renews none of its leases. One alone may be in a Region that it can't reach. */
@@ -191,11 +194,9 @@ function wasProbablyKilled(leases: readonly LeaseStatus[]): boolean {
 
 /** Tells whether a change waits for a person, while no Region is or seems lost. */
 function isPausedOutsideOutage({ unfinished, outage, regions }: Status): boolean {
-  return (
-    unfinished !== null &&
-    outage === null &&
-    !regions.some(({ inUse, killed, condition }) => inUse || killed || condition === 'unreachable')
-  )
+  const hasLease = regions.some((region) => region.inUse || region.killed || region.hasExpiredLease)
+  const seemsLost = regions.some(({ condition }) => condition === 'unreachable')
+  return unfinished !== null && !hasLease && outage === null && !seemsLost
 }
 
 /** Returns a warning for each other run that has a lease, with what tells whether it's still alive. */

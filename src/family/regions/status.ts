@@ -14,6 +14,7 @@ import {
   countsAsStopped,
   type Generation,
   type RegionState,
+  unlessExpired,
   userRecord,
 } from '../state/document.js'
 import {
@@ -135,6 +136,8 @@ export interface RegionStatus {
   readonly inUse: LeaseStatus | null
   /** The lease that a run has left behind, if this host sees that it was killed. */
   readonly killed: LeaseStatus | null
+  /** Whether a run has let its lease expire instead of releasing it. */
+  readonly hasExpiredLease: boolean
   readonly clusters: readonly ClusterStatus[]
 }
 
@@ -295,6 +298,7 @@ export function regionStatus(
     pausedBy: document.changing?.error?.toString() ?? null,
     inUse: leaseStatus(liveLease(document, now), now),
     killed: leaseStatus(killedLease(document, now), now),
+    hasExpiredLease: document.lease !== null && unlessExpired(document.lease, now) === null,
     clusters: settings.members.flatMap((member) => {
       const cluster = region.clusters.find(({ clusterId }) => clusterId === member.clusterId)
       return cluster ? [clusterStatus(settings, member, cluster, document)] : []
@@ -319,6 +323,7 @@ function unreadRegionStatus(region: RegionName, error: LockstepError | null): Re
     pausedBy: null,
     inUse: null,
     killed: null,
+    hasExpiredLease: false,
     clusters: [],
   }
 }

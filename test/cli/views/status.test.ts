@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from '@jest/globals'
 import { renderStatus } from '../../../src/cli/views/status.js'
+import { formatMinute } from '../../../src/core/text/format.js'
 import { readStatus } from '../../../src/status/status-report.js'
 import { expectScreen, textOf } from '../../assertions/screens.js'
 import { isHook } from '../../world/calls.js'
@@ -26,6 +27,9 @@ describe("another host's run", () => {
     await world.time.pass(2 * MINUTE)
     expectScreen('status-probably-killed.txt', await screenOf(world))
     expect((await world.run(readStatus)).next).toEqual(next)
+    await world.time.pass(DAY)
+    expect(await screenOf(world)).toContain('was probably killed')
+    expect(await screenOf(world)).not.toMatch(/In use|run's log/)
   })
 
   test('never looks killed while it hangs in a hook, even for hours', async () => {
@@ -43,6 +47,7 @@ describe("another host's run", () => {
     const { regions } = await world.run(readStatus)
     expect(regions.map(({ inUse }) => inUse?.hasMissedRenewal)).toEqual([false, true])
     expect(await screenOf(world)).not.toContain('probably')
+    expect(await screenOf(world)).toContain(`ends ${formatMinute(regions[0]?.inUse?.until ?? '')}`)
   })
 
   test("isn't dated by the last rotation if it's a repair", async () => {
