@@ -159,7 +159,7 @@ export function renderProblems(families: readonly FamilyCheck[], verbose: boolea
     !verbose &&
       state === 'ready' &&
       regions.every(({ keys }) => keys === null) &&
-      "Keys weren't compared, so a Region may lack some",
+      "Keys weren't compared, so an HSM may lack some",
     ...(showsAllNotes ? findings.filter(isPlain).map(({ message }) => message.headline) : []),
   ])
   const hint = renderHiddenNotesHint(showsAllNotes ? 0 : minorNotes.length)

@@ -112,7 +112,10 @@ export function usageError(error: Error, command: Command.Class): LockstepError 
 export function strayRegionError(command: Command.Class): LockstepError {
   return new LockstepError(
     'USAGE',
-    'a failover takes the Regions that are down, and finds the others itself',
+    new Message(
+      'a failover takes the Regions that are down, and finds the others itself',
+      'To give a flag several Regions, repeat the flag.',
+    ),
     helpStep('Name each Region that is down with --lost, as in this example:', exampleOf(command)),
   )
 }
