@@ -182,9 +182,16 @@ function describeRun(regions: readonly RegionStatus[]): string {
   if (leases.length > 0)
     return wasProbablyKilled(leases) ? 'was probably killed' : 'is running or was killed'
   if (regions.some(({ killed }) => killed)) return 'was killed'
-  return regions.some(({ hasExpiredLease }) => hasExpiredLease)
-    ? 'was probably killed'
-    : 'is unfinished'
+  return haveAllLeasesExpired(regions) ? 'was probably killed' : 'is unfinished'
+}
+
+/** Tells whether the last run has released none of its leases. One that pauses releases all it can. */
+function haveAllLeasesExpired(regions: readonly RegionStatus[]): boolean {
+  return regions.filter(wasRead).every(({ hasExpiredLease }) => hasExpiredLease)
+}
+
+function wasRead({ state }: RegionStatus): boolean {
+  return !['lost', 'skipped', 'unknown'].includes(state)
 }
 
 /** Tells whether a run renews none of its leases. One alone may be in a Region that it can't reach. */
@@ -194,7 +201,8 @@ function wasProbablyKilled(leases: readonly LeaseStatus[]): boolean {
 
 /** Tells whether a change waits for a person, while no Region is or seems lost. */
 function isPausedOutsideOutage({ unfinished, outage, regions }: Status): boolean {
-  const hasLease = regions.some((region) => region.inUse || region.killed || region.hasExpiredLease)
+  const hasLease =
+    regions.some(({ inUse, killed }) => inUse || killed) || haveAllLeasesExpired(regions)
   const seemsLost = regions.some(({ condition }) => condition === 'unreachable')
   return unfinished !== null && !hasLease && outage === null && !seemsLost
 }
@@ -260,13 +268,12 @@ export function describePasswordAge({
  * @param isAnyStopped whether the column about applications takes the place of the times
  */
 function cellsOfRegion(region: RegionStatus, status: Status, isAnyStopped: boolean): Text[] {
-  const { state, clusters, stopped } = region
-  const isRead = !['lost', 'skipped', 'unknown'].includes(state)
+  const { clusters, stopped } = region
   const running = clusters.filter(({ hsms }) => hsms.length > 0)
   const [verifiedAt] = running.map(({ verified }) => verified?.at ?? '').sort()
   const unstopped = isAnyStopped && running.length > 0 ? 'not stopped' : '-'
   return [
-    isRead ? String(running.flatMap(({ hsms }) => hsms).length || 'cold') : '-',
+    wasRead(region) ? String(running.flatMap(({ hsms }) => hsms).length || 'cold') : '-',
     passwordCell(region, status),
     verifiedAt && !isAnyStopped ? timeText(verifiedAt) : '-',
     stopped ? paint('failed', 'may be stopped') : unstopped,

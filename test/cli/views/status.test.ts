@@ -65,6 +65,19 @@ describe("the pointer to a run's log", () => {
     expect(await screenOf(await worldAfterFailedHook())).toMatch(/^The run's log .* hook/m)
   })
 
+  test("stays if the run that paused couldn't release one of its leases", async () => {
+    const world = await rotatedWorld(LAYOUT)
+    world.calls.at({ name: 'before-change' }, (call) => {
+      call.fault = 'deny'
+      world.setLost(EU)
+    })
+    await world.change('rotate')
+    world.setLost(EU, false)
+    await world.time.pass(DAY)
+    expect(world.state(EU)?.lease).not.toBeNull()
+    expect(await screenOf(world)).toMatch(/is unfinished.*The run's log/s)
+  })
+
   test("isn't shown once the change has ended", async () => {
     const world = await worldAfterFailedHook()
     await world.change('resume')
