@@ -58,7 +58,7 @@ interface Hold {
   readonly isInUse?: true
   /**
    * Whether the families that wait for that run must notify. They must if jobs leave its own family
-   * alone, since the run is then a person's, and that family sends nothing.
+   * alone, since that family sends nothing, and the run may be a person's forgotten one.
    */
   readonly mustNotify?: boolean
 }

@@ -72,6 +72,21 @@ describe('--due', () => {
     expect(errors.filter(failureNotice)).toEqual([])
   })
 
+  test("a job reports a person's run that hangs in its last logins", async () => {
+    const world = await rotatedWorld({ ...DAILY, ...TWO_REGIONS })
+    const stop = world.calls.at(
+      { name: 'login' },
+      (call) => {
+        if (world.state(EU)?.decisions.at(-1)?.endedAt && world.calls.hsmWrites.length > 0)
+          call.fault = 'suspend'
+      },
+      'always',
+    )
+    await world.startChange('rotate').stopped()
+    stop()
+    expect(failureNotice(await errorOf(startJob(world).result()))?.code).toBe('IN_USE')
+  })
+
   test("a job resumes a killed one's rotation, but only when its lease has expired", async () => {
     const world = await dueWorld()
     world.calls.at({ name: 'setPassword', region: EU }, 'kill-after')
