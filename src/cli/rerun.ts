@@ -33,7 +33,9 @@ export function buildRerun(
   const flags: Record<string, string[] | true> = {}
   function addFlag(flag: string, value: string | readonly string[] | true): void {
     const earlierValues = Array.isArray(flags[flag]) ? flags[flag] : []
-    flags[flag] = value === true || [...new Set(earlierValues.concat(value))]
+    const values = value === true || earlierValues.concat(value)
+    // Naming a cluster twice leaves its clones out, so that repetition must stay.
+    flags[flag] = values === true || flag === 'cluster' ? values : [...new Set(values)]
   }
   for (const token of tokens) {
     if (token.type === 'arg') args.push(token.input)

@@ -1,20 +1,23 @@
 // Decides which clusters a command works on: those of a family, or those found from `--cluster`.
 
 import type { Aws } from '../aws/aws.js'
+import { isTransient } from '../aws/errors.js'
 import { catchExpected, LockstepError, Message, settleAll } from '../core/errors/errors.js'
 import type { ClusterId, RegionName } from '../core/ids.js'
-import type { Io } from '../core/io/io.js'
+import { type Io, rerunCommand, rerunStep } from '../core/io/io.js'
 import { requireClones } from '../core/model/clones.js'
 import {
   type Cluster,
   type ClusterRef,
   formatCluster,
+  formatExactRefs,
   hsmIdsOf,
   isCold,
 } from '../core/model/cluster.js'
 import { Skip } from '../core/model/skip.js'
 import { LockstepCommand } from '../core/steps/command.js'
-import { pluralize } from '../core/text/format.js'
+import type { Step } from '../core/steps/step.js'
+import { formatList, pluralize, shortenList } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { ClusterSettings } from '../family/settings/settings.js'
 import { includedRegions, requireHsmsLeft, requireKnownHsms } from '../family/settings/skip.js'
@@ -25,6 +28,12 @@ import {
   requireCluster,
   searchProfiles,
 } from './discover.js'
+
+/**
+ * The most Regions that an outage is likely to affect. If more don't answer, this host probably has
+ * no route to them, as with VPC endpoints.
+ */
+const MAX_REGIONS_DOWN = 2
 
 /** The flags that name clusters without lockstep.yaml, and the services needed to find them. */
 export interface ClusterSelector {
@@ -43,6 +52,8 @@ export interface ClusterSelector {
    * chosen only if there are no others.
    */
   readonly known?: readonly ClusterSettings[] | undefined
+  /** Whether even a Region that is denied, or has no route, makes the search fail. */
+  readonly mustSearchEverywhere?: boolean
 }
 
 /** The clones that a command works on. */
@@ -58,32 +69,27 @@ export interface ChosenClusters {
    * addresses as the clones' HSMs.
    */
   readonly listed: readonly Cluster[]
-  /** Where the search for clones has failed. Each failure was reported as a warning. */
-  readonly failures: readonly RegionFailure[]
 }
 
 interface FoundClusters {
   readonly clones: readonly Cluster[]
   readonly listed: readonly Cluster[]
-  readonly failures?: readonly RegionFailure[]
 }
 
 /**
- * Finds the clusters of a family, or those that `--cluster` names. Reports a warning if the search
- * may have missed clones.
+ * Finds the clusters of a family, or those that `--cluster` names.
  * @param skip lockstep makes no AWS calls to its Regions
  * @throws {LockstepError} `USAGE`, `CLUSTER_NOT_FOUND`, `CLUSTER_UNUSABLE`, `NOT_A_CLONE`, or one
- *   of the `AWS_` codes
+ *   of the `AWS_` codes, also if the search for clones has failed in a Region
  */
 export async function chooseClusters(
   selection: FamilyContext | ClusterSelector,
   skip = Skip.NOTHING,
 ): Promise<ChosenClusters> {
   const isFamily = 'settings' in selection
-  const found = isFamily
+  const { clones, listed } = isFamily
     ? await listFamilyClusters(selection, skip)
     : await findBySelector(selection, skip)
-  const { clones, listed, failures = [] } = found
   requireClones(clones)
   requireKnownHsms(skip, hsmIdsOf(clones))
   requireHsmsLeft(clones, skip)
@@ -99,7 +105,7 @@ export async function chooseClusters(
   const refs = isFamily ? selection.settings.members : selection.refs
   const skipped = refs.filter(({ region }) => region && skip.regions.includes(region))
   const omitted = [...cold, ...skipped].map(({ clusterId }) => clusterId)
-  return { clusters: [source, ...others], cold, omitted, listed, failures }
+  return { clusters: [source, ...others], cold, omitted, listed }
 }
 
 async function listFamilyClusters(family: FamilyContext, skip: Skip): Promise<FoundClusters> {
@@ -121,7 +127,7 @@ async function listRegion(family: FamilyContext, region: RegionName): Promise<re
   )
 }
 
-/** Searches AWS for the clusters that the flags select, and warns if it may have missed clones. */
+/** Searches AWS for the clusters that the flags select. It warns or throws if it may have missed clones. */
 async function findBySelector(selector: ClusterSelector, skip: Skip): Promise<FoundClusters> {
   const refs = selector.refs.filter(({ region }) => !region || !skip.regions.includes(region))
   if (refs.length === 0 && selector.refs.length > 0) return { clones: [], listed: [] }
@@ -151,7 +157,65 @@ async function findBySelector(selector: ClusterSelector, skip: Skip): Promise<Fo
       selector.io.report({ type: 'warning', message })
     }
   }
-  return { clones, listed: discovery.clusters, failures: discovery.failures }
+  const { failures } = discovery
+  const fatalFailures = selector.mustSearchEverywhere ? failures : unexpectedFailures(failures)
+  if (fatalFailures[0] === undefined) return { clones, listed: discovery.clusters }
+  throw new LockstepError(
+    fatalFailures[0].error.code,
+    new Message(
+      `the search for clones failed in ${shortenList(regionsOf(fatalFailures))}`,
+      `It found ${formatList(clones.map(formatCluster))}, but there may be other clones.`,
+    ),
+    stepAfterFailedSearch(selector, clones, fatalFailures),
+  )
+}
+
+/**
+ * Leaves out the failures that a healthy setup meets at every search: a policy may deny the unused
+ * Regions, and a private network may have no route to them.
+ */
+function unexpectedFailures(failures: readonly RegionFailure[]): RegionFailure[] {
+  const unanswered = failures.filter(({ error }) => error.code === 'AWS_UNREACHABLE')
+  const withoutRoute = regionsOf(unanswered).length > MAX_REGIONS_DOWN ? unanswered : []
+  return failures.filter(
+    (failure) => failure.error.code !== 'AWS_DENIED' && !withoutRoute.includes(failure),
+  )
+}
+
+/**
+ * Returns the step that gets past a failed search. It prefers `--skip`, with which the command
+ * reminds the person of the Regions that it has left out.
+ */
+function stepAfterFailedSearch(
+  { io, refs }: ClusterSelector,
+  clones: readonly Cluster[],
+  failures: readonly RegionFailure[],
+): Step | null {
+  const skip = regionsOf(failures)
+  const isTemporary =
+    skip.length <= MAX_REGIONS_DOWN && failures.every(({ error }) => isTransient(error))
+  const retry = isTemporary ? 'Try again later.' : 'Fix the cause of the warning, and try again.'
+  if (isTemporary && !clones.some(({ region }) => skip.includes(region))) {
+    const purpose = `${retry} If you can't wait, leave out any clone in ${formatList(skip)}`
+    const skipStep = rerunStep(io, purpose, { skip })
+    if (skipStep) return skipStep
+  }
+  // If the one `--cluster` has a profile, that profile has found all the clones.
+  const cluster = formatExactRefs(
+    clones.map(({ clusterId, region }) => ({ ...refs[0], clusterId, region })),
+  )
+  const choice = clones.length > 1 ? 'name the clusters' : 'name the cluster twice'
+  const step = rerunStep(
+    io,
+    `${retry} If there is no other clone, ${choice}, which turns the search off`,
+    { cluster },
+  )
+  // These replace the run's own `--cluster`, to which `rerunStep` would only add them.
+  return step && { ...step, command: rerunCommand(io)?.withFlags({ cluster }) }
+}
+
+function regionsOf(failures: readonly RegionFailure[]): RegionName[] {
+  return [...new Set(failures.map(({ region }) => region))]
 }
 
 /**

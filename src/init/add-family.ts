@@ -3,9 +3,13 @@ import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { isMap, parseDocument, stringify } from 'yaml'
-import { LockstepError, Message, throwIfInterrupted } from '../core/errors/errors.js'
-import { rerunStep } from '../core/io/io.js'
-import { type Cluster, flagsForClones, formatCluster } from '../core/model/cluster.js'
+import { LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
+import {
+  type Cluster,
+  flagsForClones,
+  formatCluster,
+  formatClusterRef,
+} from '../core/model/cluster.js'
 import { formatUser, isReservedUser, parseUserRef } from '../core/model/hsm-user.js'
 import { readText, writeFileAtomically } from '../core/os/files.js'
 import { LockstepCommand } from '../core/steps/command.js'
@@ -90,10 +94,11 @@ export async function addFamily(
   const known = existingFile?.names.flatMap(
     (familyName) => tryOrNull(() => existingFile.family(familyName).members) ?? [],
   )
-  const chosen = await chooseClusters({ ...search, known })
+  // A clone that the family lacks would keep its password at every rotation.
+  const mustSearchEverywhere = search.refs.length === 0
+  const chosen = await chooseClusters({ ...search, known, mustSearchEverywhere })
   throwIfInterrupted(search.io.signal)
-  if (family.users.length === 0) throw missingUserError(name, chosen)
-  requireCompleteSearch(chosen, search, path)
+  if (family.users.length === 0) throw missingUserError(name, chosen, search)
   const oldText = isNewFile ? HEADER : await readText(path)
   const keys = [...formatClusters(chosen), ...formatSettings(family, oldText)]
   const text = appendFamily(oldText, [`${toYaml(name)}:`, ...keys.map((line) => `  ${line}`)])
@@ -105,11 +110,19 @@ export async function addFamily(
 }
 
 /** Returns the error for a new family without `--user`, which would make the file invalid. */
-function missingUserError(name: string, { clusters }: ChosenClusters): LockstepError {
+function missingUserError(
+  name: string,
+  { clusters }: ChosenClusters,
+  { refs, profiles }: ClusterSelector,
+): LockstepError {
+  const flags =
+    refs.length > 1
+      ? { cluster: refs.map(formatClusterRef), profile: profiles }
+      : flagsForClones(clusters)
   return new LockstepError('USAGE', `the new family ${name} needs --user, so nothing was written`, {
     instruction: "Find your applications' user in this list, and run init again with --user:",
     // The file that --file names may not exist yet.
-    command: new LockstepCommand('users list', { ...flagsForClones(clusters), file: false }),
+    command: new LockstepCommand('users list', { ...flags, file: false }),
   })
 }
 
@@ -161,27 +174,6 @@ function agreesWithProfiles(settings: FamilySettings, profiles: readonly string[
   const otherMembers = settings.members.filter(({ profile = '' }) => !profiles.includes(profile))
   if (profiles.length > 1) return otherMembers.length === 0
   return hasOneProfile(settings) || otherMembers.every(({ roleArn }) => roleArn !== undefined)
-}
-
-/**
- * Refuses the result of a search that has failed somewhere, unless `--cluster` names the clusters.
- * A clone that the family lacks would keep its password at every rotation.
- */
-function requireCompleteSearch(
-  { clusters, cold, failures: [failure] }: ChosenClusters,
-  { refs, io }: ClusterSelector,
-  path: string,
-): void {
-  if (failure === undefined || refs.length > 0) return
-  const found = [...clusters, ...cold].map(formatCluster)
-  throw new LockstepError(
-    failure.error.code,
-    new Message(
-      `the search for clones was incomplete, so ${path} wasn't written`,
-      `It found ${formatList(found)}. Rotations would miss any other clone, so fix the cause of the warning if there may be one.`,
-    ),
-    rerunStep(io, 'If there is no other clone, name these clusters', { cluster: found }),
-  )
 }
 
 function parseNewUser(text: string): string {

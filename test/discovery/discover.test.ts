@@ -8,7 +8,7 @@ import { parseClusterRef } from '../../src/core/model/cluster.js'
 import { type ClusterSelector, chooseClusters } from '../../src/discovery/choose-clusters.js'
 import { discoverClusters, searchProfiles } from '../../src/discovery/discover.js'
 import { errorOf } from '../assertions/errors.js'
-import { expectScreen } from '../assertions/screens.js'
+import { expectScreen, stepText } from '../assertions/screens.js'
 import { at, useAwsEnvironment } from '../aws/stand-ins.js'
 import { RecordingIo } from '../harness/io.js'
 import { skipping } from '../harness/skip.js'
@@ -16,7 +16,11 @@ import { coldClone, mockCloudHsm, readFixture, serveFixture } from './fixture-re
 
 const [US, EU] = [at('us-east-1'), at('eu-west-1')]
 const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
-useAwsEnvironment()
+const DENIED = { error: 'AccessDeniedException' }
+const DOWN = { error: 'InternalFailure' }
+const THROTTLED = { error: 'ThrottlingException' }
+const NO_ROUTE = { 'ap-south-1': DOWN, 'ca-central-1': DOWN, 'sa-east-1': DOWN }
+const home = useAwsEnvironment()
 let io: RecordingIo
 let aws: Aws
 
@@ -169,11 +173,10 @@ describe('a search', () => {
   })
 
   test("clusters list shows the groups and the gaps, and escapes AWS's text", async () => {
-    const denies = { error: 'AccessDeniedException' }
     const odd = coldClone({ HsmType: 'hsm\n\u001b[2J', TagList: [{ Key: 'Name', Value: '$(id)' }] })
     serveFixture('three-regions-mixed', {
-      'us-west-1': denies,
-      'us-west-2': denies,
+      'us-west-1': DENIED,
+      'us-west-2': DENIED,
       'eu-north-1': odd,
     })
     expectScreen('clusters-list.txt', renderClusters(await searchProfiles(aws, {}), true))
@@ -199,18 +202,97 @@ describe('--cluster', () => {
     ['a pair with different certificates', [A, B], [], 'NOT_A_CLONE'],
     ['a cluster in the wrong Region', ['eu-west-1/cluster-aaaaaaaaaaa'], [], 'CLUSTER_NOT_FOUND'],
     ['a cluster whose Region fails', ['us-west-2/cluster-ddddddddddd'], [], 'AWS_UNREACHABLE'],
-    ['skipping an unknown HSM', [A], ['hsm-zzzzzzzzzzz'], 'USAGE'],
-    ["skipping a cluster's last HSM", [A], ['hsm-aaaaaaaaaa2', 'hsm-aaaaaaaaaa3'], 'USAGE'],
+    ['skipping an unknown HSM', [A], ['us-west-2', 'hsm-zzzzzzzzzzz'], 'USAGE'],
+    [
+      "skipping a cluster's last HSM",
+      [A],
+      ['us-west-2', 'hsm-aaaaaaaaaa2', 'hsm-aaaaaaaaaa3'],
+      'USAGE',
+    ],
     ['skipping the only named cluster', [A], ['us-east-1'], 'CLUSTER_UNUSABLE'],
   ])('%s is refused', async (_, refs, skip, code) => {
     serveFixture('unrelated', { 'us-west-2': { error: 'InternalFailure' } })
     expect((await errorOf(chooseClusters(selectorFor(...refs), skipping(...skip)))).code).toBe(code)
   })
 
-  test("a skipped Region isn't called, and one that fails gets a warning", async () => {
-    const calledRegions = serveFixture(undefined, { 'us-west-2': { error: 'InternalFailure' } })
+  test("a skipped Region isn't called, and one that is denied gets a warning", async () => {
+    const calledRegions = serveFixture(undefined, { 'us-west-2': DENIED })
     await chooseClusters(selectorFor(B), skipping('us-east-1'))
     expect(calledRegions).toEqual(new Set(['eu-west-1', 'us-west-2']))
     expect(io.warnings).toEqual([expect.stringContaining('us-west-2')])
   })
 })
+
+describe('a search for clones', () => {
+  const BOTH = `--cluster ${A} --cluster ${B}`
+
+  test.each([
+    ['one Region is throttled', { 'eu-west-1': THROTTLED }, '--skip eu-west-1'],
+    [
+      'two Regions are down',
+      { 'us-west-1': DOWN, 'us-west-2': DOWN },
+      '--skip us-west-1 --skip us-west-2',
+    ],
+    [
+      'one Region is down, and two are denied',
+      { 'eu-west-1': DOWN, 'us-west-1': DENIED, 'us-west-2': DENIED },
+      '--skip eu-west-1',
+    ],
+    [
+      'one Region is throttled, and others have no route',
+      { ...NO_ROUTE, 'eu-west-1': THROTTLED },
+      '--skip eu-west-1',
+    ],
+    ['three Regions fail in different ways', { ...NO_ROUTE, 'sa-east-1': THROTTLED }, BOTH],
+    ["a clone's backups can't be listed", { 'eu-west-1': { backupsError: THROTTLED.error } }, BOTH],
+    [
+      'a Region rejects the credentials',
+      { 'eu-west-1': { error: 'ExpiredTokenException' } },
+      `--cluster ${A} --cluster ${A}`,
+    ],
+  ])('fails if %s, and its step gets past that', async (_, regions, flags) => {
+    serveFixture(undefined, regions)
+    for (const refs of [[], [A]]) {
+      const { code, remedy } = await errorOf(chooseClusters(selectorFor(...refs)))
+      expect(code).toMatch(/^AWS_/)
+      expect(stepText(remedy)).toContain(`add ${flags}.`)
+    }
+    const refs = flags.match(/(?<=--cluster )\S+/g) ?? []
+    const skip = skipping(...(flags.match(/(?<=--skip )\S+/g) ?? []))
+    expect(letters((await chooseClusters(selectorFor(...refs), skip)).clusters)).toMatch(/^a/)
+  })
+
+  test.each([
+    ['is denied', { 'us-west-2': DENIED }, 1],
+    ["isn't enabled", { 'af-south-1': { error: 'UnrecognizedClientException' } }, 0],
+    ['is one of three without a route', NO_ROUTE, 1],
+  ])('finds one cluster, or two clones, beside a Region that %s', async (_, regions, warnings) => {
+    serveFixture(undefined, regions)
+    expect(letters((await chooseClusters(selectorFor())).clusters)).toBe('ab')
+    expect(io.warnings).toHaveLength(warnings)
+    nock.cleanAll()
+    aws = openAws(io)
+    serveFixture(undefined, { ...regions, 'eu-west-1': { Clusters: [] } })
+    expect(letters((await chooseClusters(selectorFor(A))).clusters)).toBe('a')
+  })
+
+  test('counts a Region once, even if it fails for several profiles', async () => {
+    await configureProfiles('one', 'two')
+    serveFixture(undefined, { 'eu-west-1': DOWN, 'us-west-2': DOWN })
+    const selector = { ...selectorFor(), profiles: ['one', 'two'] }
+    expect((await errorOf(chooseClusters(selector))).code).toBe('AWS_UNREACHABLE')
+  })
+
+  test("gives the named cluster's profile to the clones in its step", async () => {
+    await configureProfiles('one')
+    serveFixture(undefined, { 'eu-west-1': { backupsError: THROTTLED.error } })
+    const { remedy } = await errorOf(chooseClusters(selectorFor(`one:${A}`)))
+    expect(stepText(remedy)).toContain(`--cluster one:${A} --cluster one:${B}`)
+  })
+})
+
+function configureProfiles(...names: string[]) {
+  return home.configure(
+    ...names.map((name) => `[profile ${name}]\naws_access_key_id = A\naws_secret_access_key = B`),
+  )
+}

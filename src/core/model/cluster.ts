@@ -85,6 +85,14 @@ export function formatClusterRef({ clusterId, region, profile }: ClusterRef): st
   return profile === undefined ? cluster : `${profile}:${cluster}`
 }
 
+/**
+ * Returns the values of `--cluster` that choose exactly these clusters. A lone cluster is named
+ * twice, since a single `--cluster` would include its clones.
+ */
+export function formatExactRefs(refs: readonly ClusterRef[]): string[] {
+  return (refs.length === 1 ? [...refs, ...refs] : refs).map(formatClusterRef)
+}
+
 const CLUSTER_REF = /^(?:(?:([^:/]+):)?([^:/]+)\/)?([^:/]+)$/
 
 /** Parses a `ClusterRef`, or returns null if the text doesn't name a cluster. */

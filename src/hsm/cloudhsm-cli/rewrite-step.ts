@@ -5,7 +5,7 @@ import { statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import type { HsmId } from '../../core/ids.js'
-import { activeHsms, type Cluster, formatClusterRef, isCold } from '../../core/model/cluster.js'
+import { activeHsms, type Cluster, formatExactRefs, isCold } from '../../core/model/cluster.js'
 import { inactiveHsms } from '../../core/model/cluster-health.js'
 import { Skip } from '../../core/model/skip.js'
 import { mayReplace } from '../../core/os/files.js'
@@ -99,12 +99,13 @@ function skipOtherMembers(
 
 /** Returns the flags that choose these clusters without lockstep.yaml, and none of their clones. */
 function nameExactly(clusters: readonly Cluster[], target: Target): GenerateFlags {
-  const refs = clusters.map(({ clusterId, region, profile }) =>
-    formatClusterRef({ clusterId, region, ...(profile !== null && { profile }) }),
-  )
+  const refs = clusters.map(({ clusterId, region, profile }) => ({
+    clusterId,
+    region,
+    ...(profile !== null && { profile }),
+  }))
   return {
-    // A single `--cluster` would include its clones, so a lone cluster is named twice.
-    cluster: refs.length === 1 ? [...refs, ...refs] : refs,
+    cluster: formatExactRefs(refs),
     skip: hsmsToSkip(clusters, target),
     file: false,
   }
