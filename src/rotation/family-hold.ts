@@ -6,7 +6,7 @@ import type { RegionName } from '../core/ids.js'
 import { formatDuration, formatList } from '../core/text/format.js'
 import { HookFailure } from '../family/context/hooks.js'
 import type { Region } from '../family/regions/region.js'
-import type { RegionStatus, Status } from '../family/regions/status.js'
+import { isStoppedByDeadRun, type RegionStatus, type Status } from '../family/regions/status.js'
 import type { CommandResult } from '../family/results/command-result.js'
 import { isAfterChangeOwed } from '../family/state/document.js'
 import { LeaseLostError } from '../family/state/stored-state.js'
@@ -17,10 +17,11 @@ const MAX_QUICK_FAILURE_MS = 5 * 60_000
 
 /**
  * Returns why a family holds the others back, as far as its states show, or null if it doesn't. A
- * Region whose lease another run holds counts only while it waits for `after-change`, since that
- * run may hang in the hook, or may have been killed there on another host.
+ * Region whose lease a seemingly healthy run holds counts only while it waits for `after-change`,
+ * since that run may hang in the hook, or may just have been killed there on another host.
  */
 export function reasonToHold(status: Status): string | null {
+  if (isStoppedByDeadRun(status)) return describeTrouble(status, status.regions)
   return describeTrouble(
     status,
     status.regions.filter(({ inUse, owesAfterChange }) => !inUse || owesAfterChange),

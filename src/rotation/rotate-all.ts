@@ -17,7 +17,7 @@ import { asResumeOfAll } from '../family/next-step/several-families.js'
 import { widenFailovers } from '../family/next-step/widen-failovers.js'
 import { readFamily } from '../family/regions/read-family.js'
 import { readableRegions } from '../family/regions/region.js'
-import { computeStatus, type RegionStatus } from '../family/regions/status.js'
+import { computeStatus, isStoppedByDeadRun, type RegionStatus } from '../family/regions/status.js'
 import {
   type CommandResult,
   FailedResult,
@@ -61,6 +61,8 @@ interface Hold {
    * alone, since that family sends nothing, and the run may be a person's forgotten one.
    */
   readonly mustNotify?: boolean
+  /** Whether a dead run has left a Region of the family stopped. No job gives way then. */
+  readonly hasDeadRun?: boolean
 }
 
 /** The families that hold the others back. */
@@ -78,7 +80,7 @@ const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', '
  *
  * A job also holds the others back after a `before-change` that was slow to fail. And since every
  * Region has a job, it gives way to a run that has any family's lease: the families that are due
- * then end with `IN_USE`.
+ * then end with `IN_USE`. But they're `blocked` if a dead run has left a Region stopped.
  * @throws {LockstepError} `INTERRUPTED` if a signal comes while a person waits for the plans
  */
 export async function rotateAll(
@@ -217,8 +219,11 @@ async function resultIfHeldBack(
   holds: Holds,
 ): Promise<ChangeResult | null> {
   const ofOthers = [...holds].flatMap(([other, hold]) => (other === family ? [] : hold))
-  // Giving way comes first. The other run may be a job, which reports any other hold itself.
-  const hold = ofOthers.find(({ isInUse }) => isInUse) ?? ofOthers[0]
+  // Giving way comes before ordinary holds. The other run may be a job, which reports those itself.
+  const hold =
+    ofOthers.find(({ hasDeadRun }) => hasDeadRun) ??
+    ofOthers.find(({ isInUse }) => isInUse) ??
+    ofOthers[0]
   if (hold === undefined) return null
   const { allRegions, skip } = await readFamily(family, requestedSkip)
   const result = resultWithoutChange(family, allRegions, 'blocked', skip)
@@ -260,8 +265,9 @@ async function readHold(
   if (snapshot instanceof LockstepError) return null
   const { allRegions, skip } = snapshot
   const status = computeStatus(family, allRegions, skip)
+  const hasDeadRun = isStoppedByDeadRun(status)
   // This comes first, since a healthy run also has stopped applications while it's in a stage.
-  if (isJob && status.regions.some(({ inUse }) => inUse))
+  if (isJob && !hasDeadRun && status.regions.some(({ inUse }) => inUse))
     return {
       reason: `another run is working on ${settings.name}`,
       next: stepAfterGivingWay(family),
@@ -270,5 +276,5 @@ async function readHold(
     }
   const lost = readableRegions(allRegions).filter(({ name }) => skip.lost.includes(name))
   const reason = reasonToHold(status) ?? reasonToHoldInOutage(settings.name, lost)
-  return reason === null ? null : { reason, next: nextStep(family, allRegions, skip) }
+  return reason === null ? null : { reason, next: nextStep(family, allRegions, skip), hasDeadRun }
 }

@@ -13,7 +13,7 @@ import { describeFormerSecrets, formerSecretsOf } from '../family/regions/former
 import { readFamily } from '../family/regions/read-family.js'
 import { type RegionsByName, readableRegions } from '../family/regions/region.js'
 import type { Status } from '../family/regions/status.js'
-import { computeStatus } from '../family/regions/status.js'
+import { computeStatus, isStoppedByDeadRun } from '../family/regions/status.js'
 import type { Outcome } from '../family/results/command-result.js'
 import { rulesOfLastDecision } from '../family/state/decisions.js'
 import { type RegionState, unlessExpired } from '../family/state/document.js'
@@ -77,7 +77,8 @@ export async function rotateIfDue(
 /**
  * Reads a family, and returns the change that a job should make. If it should make none, it returns
  * the job's result instead.
- * @throws {LockstepError} `SETTINGS_INVALID` without `every`, `IN_USE`, or a Region's error
+ * @throws {LockstepError} `SETTINGS_INVALID` without `every`, `IN_USE`, `UNFINISHED_CHANGE`, or a
+ *   Region's error
  */
 export async function findDueChange(family: FamilyContext): Promise<DueChange | ChangeResult> {
   const { name, everyMs } = family.settings
@@ -103,6 +104,7 @@ export async function findDueChange(family: FamilyContext): Promise<DueChange | 
     return withoutChange('on-hold', explanation)
   }
   const states = readableRegions(allRegions).map(({ state }) => state.document)
+  requireNotStoppedByDeadRun(status, family.clock.now(), next)
   requireReadableAndUnleased(family, status, states, next)
   const attempts = Math.max(...states.map((state) => state.attempts))
   const isResuming = states.some(isUnfinished)
@@ -178,6 +180,26 @@ function findObjection(
     reason: `a cluster has lost ${missing.user}, and only a repair can copy that user from a clone`,
     next: nextStep(family, allRegions, Skip.NOTHING, { requiredChanges: [{ needs: 'repair' }] }),
   }
+}
+
+/**
+ * Throws if a dead run has left a Region stopped, and its lease still keeps jobs out. Only a person
+ * can start that Region now, and `IN_USE` would page nobody.
+ */
+function requireNotStoppedByDeadRun(status: Status, now: number, next: Step | null): void {
+  const { family, regions, otherRun } = status
+  const lastLease = regions
+    .flatMap(({ inUse, killed }) => unlessExpired(inUse ?? killed, now) ?? [])
+    .sort((a, b) => Date.parse(a.until) - Date.parse(b.until))
+    .at(-1)
+  if (lastLease === undefined || !isStoppedByDeadRun(status)) return
+  const stopped = formatList(regions.flatMap(({ region, stopped }) => (stopped ? region : [])))
+  const fate = otherRun === 'killed' ? 'was killed' : 'no longer renews its lease'
+  const message = new Message(
+    `a run of ${family} ${fate}, and ${stopped} may be down`,
+    `That run (${lastLease.holder}) keeps jobs out until ${formatMinute(lastLease.until)}.`,
+  )
+  throw new LockstepError('UNFINISHED_CHANGE', message, next)
 }
 
 /**

@@ -1,21 +1,24 @@
 // Runs that were killed on this host. test/e2e/interruptions.test.ts kills the real program.
 
+import { readFileSync } from 'node:fs'
 import { expect, jest, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { renderPlans } from '../../src/cli/views/plan.js'
 import { planQuestion } from '../../src/cli/views/plan-wording.js'
 import { renderStatus } from '../../src/cli/views/status.js'
+import { readProcessIdentity } from '../../src/core/os/process-identity.js'
 import { killedLease, liveLease } from '../../src/family/state/lease.js'
 import { rotateIfDue } from '../../src/rotation/schedule.js'
 import { readStatus } from '../../src/status/status-report.js'
 import { errorOf } from '../assertions/errors.js'
 import { commandsIn, stepText, textOf } from '../assertions/screens.js'
-import { EU, US } from '../world/layout.js'
+import { EU, STATE, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 import { failBackOne, failOverOne } from '../world/recovery.js'
 import { RESPONSE_TIMEOUT_MS, rotatedWorld, type World } from '../world/world.js'
 
-const DAY = 24 * 60 * 60_000
+const MINUTE = 60_000
+const DAY = 24 * 60 * MINUTE
 const LAYOUT = { hooks: true, settings: { everyMs: DAY } }
 
 test('status says that the run was killed, and its step needs no --take-over', async () => {
@@ -40,15 +43,48 @@ test("a person isn't asked to take over, but still waits for a write in flight",
   expect(textOf(renderPlans(plans).flat())).toMatch(/before-change is still running/)
 })
 
-test('a job waits until the lease has expired', async () => {
+test('a job fails until the lease has expired', async () => {
   const world = await worldWithKilledJob()
   using _ = onSameHost()
   const { code, message } = await errorOf(startJob(world).result())
-  expect(code).toBe('IN_USE')
+  expect(code).toBe('UNFINISHED_CHANGE')
   expect(message).toEqual(expect.stringContaining('payments was killed'))
   await world.time.pass(DAY)
   await startJob(world).result()
   expect(world.applicationsWork(US)).toBe(true)
+})
+
+test('a job only waits for a killed run that has stopped nothing', async () => {
+  const world = await rotatedWorld(LAYOUT)
+  await world.time.pass(DAY)
+  world.calls.at({ name: 'DescribeClusters', region: EU }, 'kill-before', 2)
+  await startJob(world).stopped()
+  await world.time.pass(12 * MINUTE)
+  expect(world.applicationsWork(US)).toBe(true)
+  expect((await errorOf(startJob(world).result())).code).toBe('IN_USE')
+  using _ = onSameHost()
+  expect((await errorOf(startJob(world).result())).code).toBe('IN_USE')
+})
+
+test.each([
+  ['a living process', 1, 'here', 'IN_USE', identityOfParent()],
+  ['a living process', 12, 'stalled-here', 'UNFINISHED_CHANGE', identityOfParent()],
+  ["another host's process", 1, 'unseen', 'IN_USE', 'elsewhere 1 1'],
+  ["another host's process", 12, 'silent', 'UNFINISHED_CHANGE', 'elsewhere 1 1'],
+  ["the command's own process", 1, 'unseen', 'IN_USE', readProcessIdentity()],
+])('the run of %s, %d minutes after its last renewal, is %s, and a job gets %s', async (_, minutes, otherRun, code, identity) => {
+  const world = await worldWithKilledJob()
+  for (const region of world.settings.regions) {
+    const state = world.state(region)
+    world.cloud.write(
+      region,
+      STATE,
+      JSON.stringify({ ...state, lease: { ...state?.lease, process: identity } }),
+    )
+  }
+  await world.time.pass(minutes * MINUTE)
+  expect((await world.run(readStatus)).otherRun).toBe(otherRun)
+  expect((await errorOf(startJob(world).result())).code).toBe(code)
 })
 
 test('a check needs attention for the stopped Region, and logs in only in the others', async () => {
@@ -101,6 +137,15 @@ async function worldWithKilledJob(): Promise<World> {
   world.calls.at({ name: 'setPassword', region: US }, 'kill-late')
   await startJob(world).stopped()
   return world
+}
+
+/** Returns the identity of a process of this host that outlives the test. */
+function identityOfParent(): string {
+  const startTime = readFileSync(`/proc/${process.ppid}/stat`, 'utf8')
+    .split(') ')
+    .at(-1)
+    ?.split(' ')[19]
+  return `${readProcessIdentity()?.split(' ')[0]} ${process.ppid} ${startTime}`
 }
 
 function startJob(world: World) {

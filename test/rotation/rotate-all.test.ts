@@ -8,6 +8,7 @@ import { renderResults, resultNotice } from '../../src/cli/views/command-result.
 import { renderStatus } from '../../src/cli/views/status.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { failOver } from '../../src/dr/failover/failover.js'
+import { severityOf } from '../../src/family/notify/notify.js'
 import {
   aggregateResults,
   type CommandResult,
@@ -206,11 +207,71 @@ describe('while another run is in a hook', () => {
     expect(notifiedFamilies(results)).toEqual(['a'])
   })
 
+  test.each([
+    ['every lease', false],
+    ["all but the stopped Region's lease", true],
+  ])('for hours, and renews %s, a job gives way in silence', async (_, isDenied) => {
+    const { world, run, hangInHook } = await dueFamilies({ hooks: true }, { a: [0, 4], b: [1] })
+    await hangInHook('a', JOB)
+    if (isDenied) world.calls.at({ name: 'PutSecretValue', region: US }, 'deny', 'always')
+    for (let minutes = 0; minutes < 180; minutes += 3) {
+      const results = await run(JOB)
+      expect(codesOf(results)).toEqual(['IN_USE', 'IN_USE'])
+      expect(notifiedFamilies(results)).toEqual([])
+      await world.time.pass(3 * MINUTE)
+    }
+  })
+
   test("a person's --all stops no second family", async () => {
     const { run, hangInHook, changedUsers } = await dueFamilies()
     await hangInHook('a')
     expect(codesOf(await run())).toEqual(['IN_USE', 'blocked', 'blocked'])
     expect(changedUsers()).toEqual(['a'])
+  })
+})
+
+describe('while a dead run has a Region stopped', () => {
+  test.each([true, false])('a job pages and begins no family (hooks: %s)', async (hooks) => {
+    const { world, run, killInStage, changedUsers } = await dueFamilies({ hooks })
+    await killInStage('b', JOB)
+    const results = await run(JOB)
+    expect(codesOf(results)).toEqual(['blocked', 'UNFINISHED_CHANGE', 'blocked'])
+    expect(exitCodeFor(aggregateResults(results))).toBe(3)
+    const notices = results.flatMap((result) => resultNotice(result, changeView()) ?? [])
+    expect(notices.map((notice) => severityOf(notice, false))).toEqual(Array(3).fill('critical'))
+    expect(changedUsers()).toEqual(['b'])
+    const screen = textOf(renderResults(results, changeView()))
+    if (hooks)
+      expectScreen(
+        'rotate-all-dead-run.txt',
+        screen.replace(/[\w.-]+, process \d+, run \w+/, 'HOLDER'),
+      )
+    await world.time.pass(12 * MINUTE)
+    expect(outcomesOf(await run(JOB))).toEqual(['done', 'done', 'done'])
+  })
+
+  test('a job fails although that run has skipped a Region', async () => {
+    const { run, killInStage } = await dueFamilies({ hooks: true }, { a: [0, 4] })
+    await killInStage('a', { skip: skipping(EU) })
+    expect(codesOf(await run(JOB))).toEqual(['UNFINISHED_CHANGE'])
+  })
+
+  test('a family without a schedule blocks a job only if something is due', async () => {
+    const { run, killInStage } = await dueFamilies({ hooks: true }, { a: [0], manual: [1] })
+    await killInStage('manual')
+    expect(codesOf(await run(JOB))).toEqual(['blocked', 'unscheduled'])
+    await run(JOB, ['a'])
+    expect(codesOf(await run(JOB))).toEqual(['not-due', 'unscheduled'])
+  })
+
+  test("a third family's healthy run doesn't hide it", async () => {
+    const { run, killInStage, hangInHook } = await dueFamilies(
+      { hooks: true },
+      { a: [0], b: [1], manual: [2] },
+    )
+    await killInStage('manual')
+    await hangInHook('a', JOB)
+    expect(codesOf(await run(JOB))).toEqual(['IN_USE', 'blocked', 'unscheduled'])
   })
 })
 
@@ -363,6 +424,12 @@ async function dueFamilies(
       world.calls.latencyMs = (call) =>
         call.pid === pid && call.name === 'after-change' ? DAY : 50
       await world.time.pass(MINUTE)
+    },
+    /** Kills a rotation of one family after its first write, and waits until it has missed a renewal. */
+    async killInStage(name: string, request?: Parameters<typeof run>[0]) {
+      world.calls.at({ name: 'setPassword' }, 'kill-after')
+      await expect(run(request, [name])).rejects.toThrow('killed')
+      await world.time.pass(12 * MINUTE)
     },
     breakHook: () => world.calls.at({ name: 'after-change' }, 'deny', 'always'),
     changedUsers: () => [...new Set(world.calls.hsmWrites.map(({ user }) => user))],

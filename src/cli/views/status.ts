@@ -11,13 +11,13 @@ import { mostUrgentSteps } from '../../family/next-step/several-families.js'
 import { isRefusing } from '../../family/regions/condition.js'
 import type {
   GenerationStatus,
-  LeaseStatus,
   OutageStatus,
   RegionStatus,
   Status,
 } from '../../family/regions/status.js'
 import { isColdOutside, STATES_WORST_FIRST } from '../../family/regions/status.js'
 import type { UnfinishedChangeKind } from '../../family/state/document.js'
+import { type OtherRun, seemsDead } from '../../family/state/lease.js'
 import type { StatusWithStep } from '../../status/status-report.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs, problem, Table, warnings } from '../render/blocks.js'
@@ -32,6 +32,15 @@ export const CHANGE_NAMES: Record<UnfinishedChangeKind, string> = {
   rotate: 'rotation',
   rollback: 'rollback',
   repair: 'repair',
+}
+
+/** What a verdict says of a change whose run hasn't released its leases. */
+const RUN_PHRASES: Record<OtherRun, string> = {
+  here: 'is running or was killed',
+  unseen: 'is running or was killed',
+  'stalled-here': 'was probably killed',
+  silent: 'was probably killed',
+  killed: 'was killed',
 }
 
 /** The error codes of a pause that a person has asked for. */
@@ -141,7 +150,7 @@ function findLackOfHsms(status: Status): Verdict | null {
 
 /** Returns the most serious thing that the states show, other than a failover or a lack of HSMs. */
 export function findWorstProblem(status: Status): Verdict | null {
-  const { family, state, regions, desired, unfinished } = status
+  const { family, state, regions, desired, unfinished, otherRun } = status
   function listRegions(matches: (region: RegionStatus) => unknown): string {
     return formatList(regions.filter(matches).map(({ region }) => region))
   }
@@ -149,7 +158,7 @@ export function findWorstProblem(status: Status): Verdict | null {
 
   const worst = listRegions((region) => region.state === state)
   const stopped = listRegions((region) => region.stopped)
-  const change = `The ${CHANGE_NAMES[unfinished ?? 'repair']} of ${family} ${describeRun(regions)}`
+  const change = `The ${CHANGE_NAMES[unfinished ?? 'repair']} of ${family} ${otherRun ? RUN_PHRASES[otherRun] : 'is unfinished'}`
   if (stopped) return { tone: 'failed', text: `${change}, and ${stopped} may be down` }
   if (state === 'unknown') return { tone: 'unknown', text: `Can't read the status in ${worst}` }
   const refusing = listRegions(({ condition }) => isRefusing(condition))
@@ -177,38 +186,18 @@ function wasRolledBack({ history }: Status): boolean {
   return history.find(({ generation }) => generation)?.kind === 'rollback'
 }
 
-function describeRun(regions: readonly RegionStatus[]): string {
-  const leases = regions.flatMap(({ inUse }) => inUse ?? [])
-  if (leases.length > 0)
-    return wasProbablyKilled(leases) ? 'was probably killed' : 'is running or was killed'
-  if (regions.some(({ killed }) => killed)) return 'was killed'
-  return haveAllLeasesExpired(regions) ? 'was probably killed' : 'is unfinished'
-}
-
-/** Tells whether the last run has released none of its leases. One that pauses releases all it can. */
-function haveAllLeasesExpired(regions: readonly RegionStatus[]): boolean {
-  return regions.filter(wasRead).every(({ hasExpiredLease }) => hasExpiredLease)
-}
-
 function wasRead({ state }: RegionStatus): boolean {
   return !['lost', 'skipped', 'unknown'].includes(state)
 }
 
-/** Tells whether a run renews none of its leases. One alone may be in a Region that it can't reach. */
-function wasProbablyKilled(leases: readonly LeaseStatus[]): boolean {
-  return leases.every(({ hasMissedRenewal }) => hasMissedRenewal)
-}
-
 /** Tells whether a change waits for a person, while no Region is or seems lost. */
-function isPausedOutsideOutage({ unfinished, outage, regions }: Status): boolean {
-  const hasLease =
-    regions.some(({ inUse, killed }) => inUse || killed) || haveAllLeasesExpired(regions)
+function isPausedOutsideOutage({ unfinished, otherRun, outage, regions }: Status): boolean {
   const seemsLost = regions.some(({ condition }) => condition === 'unreachable')
-  return unfinished !== null && !hasLease && outage === null && !seemsLost
+  return unfinished !== null && otherRun === null && outage === null && !seemsLost
 }
 
 /** Returns a warning for each other run that has a lease, with what tells whether it's still alive. */
-function warningsOnOtherRuns({ regions, unfinished, history }: Status): Marked[] {
+function warningsOnOtherRuns({ regions, unfinished, otherRun, history }: Status): Marked[] {
   const decision = history.find(({ generation }) => generation)
   // A repair decides nothing, so the last decision may be months older.
   const beginning =
@@ -218,7 +207,7 @@ function warningsOnOtherRuns({ regions, unfinished, history }: Status): Marked[]
   const allLeases = regions.flatMap(({ inUse }) => inUse ?? [])
   return [...groupBy(allLeases, ({ holder }) => holder)].map(([holder, leases]) => {
     const endsAt = isoTime(Math.max(...leases.map(({ until }) => Date.parse(until))))
-    const ending = wasProbablyKilled(leases)
+    const ending = seemsDead(otherRun)
       ? '. It has missed a renewal, so the run was probably killed.'
       : ', unless it is renewed.'
     return new Marked('warning', 'In use by another run:', [

@@ -13,19 +13,22 @@ export function readProcessIdentity(): string | undefined {
   }
 }
 
+/** What this host knows about a process. One that is suspended is `alive`. */
+export type ProcessState = 'alive' | 'gone' | 'unknown'
+
 /**
- * Tells whether the process with this identity has certainly ended. The answer is false for a
- * process of another host or container, for a malformed identity, and whenever there is any doubt.
+ * Looks up the process with this identity. The answer is `unknown` for a process of another host or
+ * container, for a malformed identity, and whenever there is any doubt.
  */
-export function isProcessGone(identity: string): boolean {
+export function readProcessState(identity: string): ProcessState {
   const [, scope, pid, startTime] = /^(\S+) ([1-9]\d{0,6}) (\d+)$/.exec(identity) ?? []
   try {
-    if (scope !== readScope()) return false
-    if (!pidExists(Number(pid))) return true
+    if (scope !== readScope()) return 'unknown'
+    if (!pidExists(Number(pid))) return 'gone'
     const stat = readStat(Number(pid))
-    return stat.isZombie || stat.startTime !== startTime
+    return stat.isZombie || stat.startTime !== startTime ? 'gone' : 'alive'
   } catch {
-    return false
+    return 'unknown'
   }
 }
 

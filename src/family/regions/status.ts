@@ -14,7 +14,6 @@ import {
   countsAsStopped,
   type Generation,
   type RegionState,
-  unlessExpired,
   userRecord,
 } from '../state/document.js'
 import {
@@ -27,7 +26,7 @@ import {
   unfinishedKind,
   wasVerified,
 } from '../state/history.js'
-import { hasMissedRenewal, killedLease, liveLease } from '../state/lease.js'
+import { killedLease, liveLease, type OtherRun, otherRunOf, seemsDead } from '../state/lease.js'
 import { refusalAppliesTo } from '../state/refusals.js'
 import type { Condition, ObservationsByRegion } from './condition.js'
 import { conditionOf, owesConfiguredHook } from './condition.js'
@@ -52,6 +51,8 @@ export interface Status {
   readonly state: Exclude<RegionStatus['state'], 'skipped' | 'lost'>
   /** The kind of the change that a Region has yet to finish, if any. */
   readonly unfinished: UnfinishedChangeKind | null
+  /** What is known about another run that has the leases, or has left them behind. */
+  readonly otherRun: OtherRun | null
   /** Null unless the family is failed over. */
   readonly outage: OutageStatus | null
   /**
@@ -136,17 +137,13 @@ export interface RegionStatus {
   readonly inUse: LeaseStatus | null
   /** The lease that a run has left behind, if this host sees that it was killed. */
   readonly killed: LeaseStatus | null
-  /** Whether a run has let its lease expire instead of releasing it. */
-  readonly hasExpiredLease: boolean
   readonly clusters: readonly ClusterStatus[]
 }
 
 /** A lease, which is a run's lock on a Region. */
-export interface LeaseStatus {
+interface LeaseStatus {
   readonly holder: string
   readonly until: string
-  /** Whether its run should have renewed it by now. */
-  readonly hasMissedRenewal: boolean
 }
 
 /** The part of a `RegionStatus` that follows from the Region's own state and secrets. */
@@ -210,10 +207,12 @@ export function computeStatus(
     'current'
   const passwordSince = desired ? oldestInUse(history, desired, regions) : null
   const dueAt = passwordSince && everyMs > 0 ? Date.parse(passwordSince) + everyMs : null
+  const intactStates = readable.flatMap(({ state }) => (state.damage ? [] : state.document))
   return {
     family: settings.name,
     state,
     unfinished: unfinishedKindIn(readable),
+    otherRun: otherRunOf(intactStates, clock.now()),
     outage: outageStatus(readableRegions(allRegions)),
     desired: desired
       ? { ...generationStatus(settings, desired), name: desiredPasswordName(readable) }
@@ -253,6 +252,11 @@ export function regionsWhere(
   test: (condition: Condition) => boolean,
 ): RegionName[] {
   return regions.filter(({ condition }) => test(condition)).map(({ region }) => region)
+}
+
+/** Tells whether a Region is stopped, and the run that should start it again seems dead. */
+export function isStoppedByDeadRun({ otherRun, regions }: Status): boolean {
+  return seemsDead(otherRun) && regions.some(({ stopped }) => stopped)
 }
 
 /** Tells whether every Region other than these is known to have no HSMs. */
@@ -296,9 +300,8 @@ export function regionStatus(
     stopped: countsAsStopped(document),
     owesAfterChange: owesConfiguredHook(settings, document),
     pausedBy: document.changing?.error?.toString() ?? null,
-    inUse: leaseStatus(liveLease(document, now), now),
-    killed: leaseStatus(killedLease(document, now), now),
-    hasExpiredLease: document.lease !== null && unlessExpired(document.lease, now) === null,
+    inUse: leaseStatus(liveLease(document, now)),
+    killed: leaseStatus(killedLease(document, now)),
     clusters: settings.members.flatMap((member) => {
       const cluster = region.clusters.find(({ clusterId }) => clusterId === member.clusterId)
       return cluster ? [clusterStatus(settings, member, cluster, document)] : []
@@ -323,7 +326,6 @@ function unreadRegionStatus(region: RegionName, error: LockstepError | null): Re
     pausedBy: null,
     inUse: null,
     killed: null,
-    hasExpiredLease: false,
     clusters: [],
   }
 }
@@ -393,10 +395,10 @@ function clusterStatus(
   }
 }
 
-function leaseStatus(lease: RegionState['lease'], now: number): LeaseStatus | null {
+function leaseStatus(lease: RegionState['lease']): LeaseStatus | null {
   if (lease === null) return null
   const { holder, until } = lease
-  return { holder: String(holder), until, hasMissedRenewal: hasMissedRenewal(lease, now) }
+  return { holder: String(holder), until }
 }
 
 function generationStatus(settings: FamilySettings, generation: Generation): GenerationStatus {

@@ -1,10 +1,24 @@
 // Whether the run that has a Region's lease may still be at work.
 
-import { isProcessGone } from '../../core/os/process-identity.js'
+import {
+  type ProcessState,
+  readProcessIdentity,
+  readProcessState,
+} from '../../core/os/process-identity.js'
 import { type RegionState, unlessExpired } from './document.js'
 import { isUnfinished } from './history.js'
 
 type StoredLease = NonNullable<RegionState['lease']>
+
+/**
+ * What is known about the run that has a family's leases:
+ * - `here`: its process is alive on this host, and it renews at least one lease.
+ * - `stalled-here`: its process is alive on this host, but it renews none.
+ * - `unseen`: this host can't tell whether its process is alive, and it renews at least one lease.
+ * - `silent`: this host can't tell, and it renews none. It was killed, or can't reach AWS.
+ * - `killed`: this host sees that its process is gone.
+ */
+export type OtherRun = 'here' | 'stalled-here' | 'unseen' | 'silent' | 'killed'
 
 /**
  * How long a lease lasts, not counting the response timeout. That is added, so that the holder's
@@ -17,11 +31,11 @@ export const RENEW_AFTER_MS = 7 * 60_000
 export const RENEWAL_POLL_MS = 60_000
 
 /**
- * The first result of `wasKilled` for each lease that was read. Without it, a run that ends
+ * The first state of the process for each lease that was read. Without it, a run that ends
  * normally during a long check would look killed, since the check's copy of the state still has its
  * lease.
  */
-const wasKilledCache = new WeakMap<StoredLease, boolean>()
+const processStates = new WeakMap<StoredLease, ProcessState>()
 
 /**
  * Returns a Region's lease, unless it has expired, or this host sees that its run was killed. Reads
@@ -32,8 +46,26 @@ export function liveLease({ lease }: RegionState, now: number): StoredLease | nu
   return lease && !wasKilled(lease) ? unlessExpired(lease, now) : null
 }
 
+/** Judges the run that has the leases of a family's states. Null if there is no sign of one. */
+export function otherRunOf(states: readonly RegionState[], now: number): OtherRun | null {
+  const live = states.flatMap((state) => liveLease(state, now) ?? [])
+  if (live.length === 0 && states.some((state) => killedLease(state, now))) return 'killed'
+  const leases = live.length > 0 ? live : abandonedLeases(states)
+  if (leases.length === 0) return null
+  const isHere = leases.some(isHeldOnThisHost)
+  // One late lease alone may be in a Region that a healthy run can't reach.
+  if (leases.every((lease) => hasMissedRenewal(lease, now)))
+    return isHere ? 'stalled-here' : 'silent'
+  return isHere ? 'here' : 'unseen'
+}
+
+/** Tells whether a run was killed, or renews none of its leases. */
+export function seemsDead(run: OtherRun | null): boolean {
+  return run === 'killed' || run === 'silent' || run === 'stalled-here'
+}
+
 /** Tells whether a lease has less time left than a living run ever lets it have. */
-export function hasMissedRenewal({ until }: StoredLease, now: number): boolean {
+function hasMissedRenewal({ until }: StoredLease, now: number): boolean {
   return Date.parse(until) - now < LEASE_MS - RENEW_AFTER_MS - RENEWAL_POLL_MS
 }
 
@@ -52,8 +84,23 @@ export function killedLease(state: RegionState, now: number): StoredLease | null
   return lease && wasKilled(lease) ? lease : null
 }
 
+/** Returns an unfinished change's leases if none was released. A run that pauses releases all it can. */
+function abandonedLeases(states: readonly RegionState[]): StoredLease[] {
+  const leases = states.flatMap(({ lease }) => lease ?? [])
+  return states.some(isUnfinished) && leases.length === states.length ? leases : []
+}
+
+/** Tells whether another process of this host has a lease. Ours may have failed to release one. */
+function isHeldOnThisHost(lease: StoredLease): boolean {
+  return processStateOf(lease) === 'alive' && lease.process !== readProcessIdentity()
+}
+
 function wasKilled(lease: StoredLease): boolean {
-  const isKilled = wasKilledCache.get(lease) ?? isProcessGone(lease.process ?? '')
-  wasKilledCache.set(lease, isKilled)
-  return isKilled
+  return processStateOf(lease) === 'gone'
+}
+
+function processStateOf(lease: StoredLease): ProcessState {
+  const state = processStates.get(lease) ?? readProcessState(lease.process ?? '')
+  processStates.set(lease, state)
+  return state
 }

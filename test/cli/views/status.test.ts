@@ -45,7 +45,7 @@ describe("another host's run", () => {
     world.calls.at({ name: 'PutSecretValue', region: EU }, 'deny', 'always')
     await world.time.pass(12 * MINUTE)
     const { regions } = await world.run(readStatus)
-    expect(regions.map(({ inUse }) => inUse?.hasMissedRenewal)).toEqual([false, true])
+    expect(Date.parse(regions[1]?.inUse?.until ?? '') - world.time.now()).toBeLessThan(7 * MINUTE)
     expect(await screenOf(world)).not.toContain('probably')
     expect(await screenOf(world)).toContain(`ends ${formatMinute(regions[0]?.inUse?.until ?? '')}`)
   })

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { expect, jest, test } from '@jest/globals'
-import { isProcessGone, readProcessIdentity } from '../../../src/core/os/process-identity.js'
+import { readProcessIdentity, readProcessState } from '../../../src/core/os/process-identity.js'
 import { projectPath } from '../../harness/project.js'
 
 const [SCOPE = '', PID, START_TIME] = readProcessIdentity()?.split(' ') ?? []
@@ -24,22 +24,22 @@ test('a process is gone once it is killed, even as a zombie, but not while it is
   ])
   const identity = String(await once(child.stdout, 'data'))
   child.kill('SIGSTOP')
-  const goneWhileSuspended = isProcessGone(identity)
+  const whileSuspended = readProcessState(identity)
   child.kill('SIGKILL')
   // Node can't reap the child while this loop runs.
   while (!readFileSync(`/proc/${child.pid}/status`, 'utf8').includes('zombie'));
-  const goneAsZombie = isProcessGone(identity)
+  const asZombie = readProcessState(identity)
   await once(child, 'close')
-  expect({ goneWhileSuspended, goneAsZombie, goneOnceReaped: isProcessGone(identity) }).toEqual({
-    goneWhileSuspended: false,
-    goneAsZombie: true,
-    goneOnceReaped: true,
+  expect({ whileSuspended, asZombie, onceReaped: readProcessState(identity) }).toEqual({
+    whileSuspended: 'alive',
+    asZombie: 'gone',
+    onceReaped: 'gone',
   })
 })
 
 test('a process is gone if another one has its PID now', () => {
-  expect(isProcessGone(`${SCOPE} ${PID} ${START_TIME}`)).toBe(false)
-  expect(isProcessGone(`${SCOPE} ${PID} ${Number(START_TIME) - 1}`)).toBe(true)
+  expect(readProcessState(`${SCOPE} ${PID} ${START_TIME}`)).toBe('alive')
+  expect(readProcessState(`${SCOPE} ${PID} ${Number(START_TIME) - 1}`)).toBe('gone')
 })
 
 test.each([
@@ -49,14 +49,14 @@ test.each([
   ['a path', `${SCOPE} self 1`],
   ['nothing', ''],
 ])("an identity that names %s isn't known to be gone", (_, identity) => {
-  expect(isProcessGone(identity)).toBe(false)
+  expect(readProcessState(identity)).toBe('unknown')
 })
 
 test("another user's process isn't gone just because /proc hides it", () => {
   const identity = `${SCOPE} ${UNUSED_PID} 1`
-  expect(isProcessGone(identity)).toBe(true)
+  expect(readProcessState(identity)).toBe('gone')
   using _ = jest.spyOn(process, 'kill').mockImplementation(() => {
     throw Object.assign(new Error('kill EPERM'), { code: 'EPERM' })
   })
-  expect(isProcessGone(identity)).toBe(false)
+  expect(readProcessState(identity)).toBe('unknown')
 })
