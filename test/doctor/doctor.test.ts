@@ -11,7 +11,7 @@ import { openFamily } from '../../src/family/context/family.js'
 import { parseSettings } from '../../src/family/settings/settings-file.js'
 import { DEFAULT_CA_FILE, findCertificateFault } from '../../src/hsm/client-config/certificates.js'
 import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
-import { expectScreen } from '../assertions/screens.js'
+import { expectScreen, textOf } from '../assertions/screens.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { RecordingIo } from '../harness/io.js'
 import { fleetFixture, type RunningFleet, simulate } from '../harness/simulator.js'
@@ -37,6 +37,7 @@ const { cert: EXPIRED } = await generate([{ name: 'commonName', value: 'old' }],
 let fleet: RunningFleet
 beforeEach(async () => {
   fleet = await simulate(fleetFixture('cmu-two-regions.yaml'))
+  delete process.env['LOCKSTEP_CLOUDHSM_CLI_CONFIG']
   Object.assign(process.env, fleet.env)
 })
 afterEach(() => fleet.stop())
@@ -140,6 +141,13 @@ test('without lockstep.yaml, one utility is enough', async () => {
   expect(problemsOf(await diagnoseHost(openAws(io), io))).toEqual([])
   process.env['LOCKSTEP_CMU'] = join(fleet.dir, 'missing')
   expect(problemsOf(await diagnoseHost(openAws(io), io))).toEqual(['host utility'])
+})
+
+test('the verdict vouches for routes and access only with lockstep.yaml', async () => {
+  const io = new RecordingIo()
+  const verdictOf = (diagnosis: Diagnosis) => textOf(renderDiagnosis(diagnosis)).split('\n')[0]
+  expect(verdictOf(await diagnoseHost(openAws(io), io))).toMatch(/no problem(?!.*(route|access))/)
+  expect(verdictOf(await diagnose({}))).toMatch(/no problem.*routes.*access/)
 })
 
 async function useCaFile(text: string): Promise<void> {

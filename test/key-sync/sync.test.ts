@@ -535,3 +535,13 @@ test("a sync doesn't look for the keys of an admin among the family's users, who
   expect((await sync(world)).outcome).toBe('done')
   expect(world.calls.matching({ user: 'auditor' })).toEqual([])
 })
+
+test("the verdict doesn't count a family that has no clone to compare", async () => {
+  const { world, run, open } = manyFamilies({ a: [0, 4], b: [1] })
+  await run()
+  const request = { from: [], to: [], dryRun: false, confirm: async () => true }
+  const results = await world.run(async (family) =>
+    syncKeys(await open(family, ['a', 'b']), request),
+  )
+  expect(textOf(renderResults(results, KEYS_VIEW))).toContain('Synced the keys of 1 family')
+})

@@ -59,10 +59,13 @@ export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): B
         message.headline,
       ],
     )
+  const examined = passedChecks.some(({ topic }) => topic === 'route')
+    ? 'the utility, the routes or the access to AWS'
+    : 'the utility or the sign-in to AWS'
   return paragraphs(
     failedChecks.length > 0
       ? new Headline('failed', `Found ${pluralize(failedChecks.length, 'problem')}`)
-      : new Headline('ok', 'Found no problem with the utility, the routes or the access to AWS'),
+      : new Headline('ok', `Found no problem with ${examined}`),
     new Table(['Region', ...TOPICS.map(capitalize)], rows),
     new Facts(...distinctBy(facts, String)),
     [

@@ -54,8 +54,11 @@ export function keyPlanHeadline(plans: readonly KeySyncResult[]): string {
 
 /** The view of `keys sync`, which has one verdict for each family. */
 export const KEYS_VIEW: ResultView<KeySyncResult> = {
-  verdict: (results, count) =>
-    count > 1 ? verdictOnBatch('Synced the keys of', results, count) : verdictOnSync(results[0]),
+  verdict(results, count) {
+    if (count === 1) return verdictOnSync(results[0])
+    const synced = results.filter(({ outcome, from }) => outcome === 'done' && from.length > 0)
+    return verdictOnBatch('Synced the keys of', results, count, synced)
+  },
   columns: ['Result'],
   cells: (result) => [wentBeyondPlan(result) ? cellOf(verdictOnSync(result)) : result.outcome],
   details: () => [],
