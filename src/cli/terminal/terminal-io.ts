@@ -68,6 +68,7 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
   #openQuestions = 0
   #mustEraseLine = false
   #isInParagraph = false
+  #hasFullIcu: boolean | undefined
 
   constructor(
     readonly signal: AbortSignal,
@@ -108,7 +109,9 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
 
   /** Whether progress is shown as an animated task list instead of log lines. */
   get #isLive(): boolean {
-    return canRedraw(process.stderr) && !this.#options.verbose && !this.#options.isJob
+    if (!canRedraw(process.stderr) || this.#options.verbose || this.#options.isJob) return false
+    this.#hasFullIcu ??= hasFullIcu()
+    return this.#hasFullIcu
   }
 
   /**
@@ -345,6 +348,15 @@ export class TerminalIo extends EventEmitter<TerminalEvents> implements Io {
     this.#queue = queueEnd
     return result
   }
+}
+
+/**
+ * Tells whether Node has ICU's data for more than English. Without that data, which RHEL packages
+ * separately, listr2's `Intl.Segmenter` crashes the process (nodejs/node#51752). Node's `icu_small`
+ * can't tell, since it stays true once the data is installed.
+ */
+function hasFullIcu(): boolean {
+  return new Intl.DateTimeFormat('es', { month: 'long', timeZone: 'UTC' }).format(0) === 'enero'
 }
 
 /** Leaves a warning only its full text, as a `Message`, which has no password or line break. */

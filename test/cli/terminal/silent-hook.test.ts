@@ -25,6 +25,16 @@ afterEach(() => {
   Object.assign(stderr, { isTTY, columns })
 })
 
+test('a terminal gets log lines if Node has no language but English', async () => {
+  const { DateTimeFormat } = Intl
+  jest
+    .spyOn(Intl, 'DateTimeFormat')
+    .mockImplementation((_, options) => new DateTimeFormat('en', options))
+  startBeforeChange()
+  await pass(1)
+  expect(written).toContain('1970-01-01T00:00:00Z ')
+})
+
 test('a hook gets a line after every 30 seconds of silence, and ends with its duration', async () => {
   const io = startBeforeChange()
   await pass(9)
