@@ -1,8 +1,15 @@
 #!/usr/bin/env node
 // Node 12 must be able to parse this file. check-node.js says why.
 import './check-node.js'
-import { existsSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
+
+// Keep this process's memory, which will have passwords, out of any core dump. Source: core(5).
+try {
+  writeFileSync('/proc/self/coredump_filter', '0')
+} catch {
+  // A host without a writable /proc must still be able to fail over.
+}
 
 const mainModule = new URL('../dist/src/cli/main.js', import.meta.url)
 if (!existsSync(mainModule)) {

@@ -115,3 +115,11 @@ test.each([
   expect(stderr).toContain('to accept the change')
   expect((await workspace.passwords()).hsms).toEqual(['new', 'new'])
 })
+
+test("a core dump would have no memory of lockstep, or of a hook's program", async () => {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
+    'after-change': 'cat /proc/{$PPID,self}/coredump_filter > filters',
+  })
+  await workspace.run(ROTATE)
+  expect(await workspace.read('filters')).toBe('00000000\n00000000\n')
+})
