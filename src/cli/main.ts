@@ -6,6 +6,7 @@ import {
 import { setImmediate } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import { Config, Errors, type Interfaces, run, settings } from '@oclif/core'
+import { getHelpFlagAdditions, normalizeArgv } from '@oclif/core/help'
 import { EXIT, exitCodeOf, LockstepError } from '../core/errors/errors.js'
 import { commandsAsText } from '../core/steps/command.js'
 import { NO_GLOBAL_FLAGS } from '../core/steps/global-flags.js'
@@ -38,6 +39,7 @@ export async function main(argv: string[]): Promise<never> {
   const words = argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv
   try {
     requireNoDiagnostics()
+    requireCommand(words, config)
     await run(words, config)
   } catch (thrown) {
     // Commands report their own errors, so an error from oclif means an unknown command. Its
@@ -55,6 +57,16 @@ export async function main(argv: string[]): Promise<never> {
   // A failed write emits its error a moment later. Wait for it, since it affects the exit code.
   await setImmediate()
   return process.exit()
+}
+
+/**
+ * Throws oclif's error if several words neither name a command nor ask for help. oclif itself would
+ * ignore what follows a topic or `--version`, and exit with 0.
+ */
+function requireCommand(words: string[], config: Config): void {
+  if (words.length < 2 || getHelpFlagAdditions(config).some((flag) => words.includes(flag))) return
+  const [id = ''] = normalizeArgv(config, words)
+  config.findCommand(id, { must: true })
 }
 
 /** Reads the families' names from lockstep.yaml, or returns none if it can't be read. */

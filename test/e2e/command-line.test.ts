@@ -58,6 +58,33 @@ describe('a typo', () => {
   })
 })
 
+describe('words that name no command', () => {
+  test.each([
+    'rotate --all --due --yes',
+    'users --password hunter22 --json',
+    'rotate app=hunter22',
+    '-v rotate start hunter22',
+  ])('"%s" exits with 2, and repeats no value', async (line) => {
+    const { exitCode, stdout, stderr } = await runLockstep(line.split(' '))
+    expect(exitCode).toBe(2)
+    expect(stdout + stderr).toContain('unknown command')
+    expect(stdout + stderr).not.toContain('hunter22')
+  })
+
+  test.each([
+    ['rotate', 'rotate resume'],
+    ['rotate --all -h', 'rotate resume'],
+    ['help dr', 'dr failback'],
+    ['--version', 'cloudhsm-lockstep/'],
+    ['autocomplete script bash', 'LOCKSTEP_AC_BASH_SETUP_PATH'],
+  ])('"%s" is no error', async (line, text) => {
+    expect(await runLockstep(line.split(' '), { env: { HOME: fleet.dir } })).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining(text),
+    })
+  })
+})
+
 describe('a misplaced password', () => {
   test.each([
     '--json',
@@ -78,6 +105,20 @@ describe('the process', () => {
   ])("Node's diagnostics are refused: %j", async (diagnostics) => {
     const { stderr } = await runLockstep(['status'], { env: diagnostics })
     expect(stderr).toContain('could expose passwords')
+  })
+
+  test('a host whose /proc is read-only can run it', async () => {
+    const script = join(fleet.dir, 'read-only.cjs')
+    await writeFile(
+      script,
+      "require('fs').writeFileSync = (path) => { console.log(path); throw new Error('EROFS') }",
+    )
+    expect(
+      await runLockstep(['--version'], { env: { NODE_OPTIONS: `--require ${script}` } }),
+    ).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('coredump_filter'),
+    })
   })
 
   test('an account without a home folder can run it', async () => {

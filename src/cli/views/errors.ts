@@ -211,7 +211,10 @@ export function unknownCommandError(
   )
   return new LockstepError(
     'USAGE',
-    `unknown command${quotedCommand}`,
+    new Message(
+      `unknown command${quotedCommand}`,
+      isTopic && second.startsWith('-') && 'It needs a second word, before any flags.',
+    ),
     translateCmuCommand(argv) ?? step,
   )
 }
