@@ -128,13 +128,18 @@ export class SignIn {
     if (canSignIn && !scope.roleArn && expiresWithin(RENEW_FOR_HOOKS_BEFORE_MS, credentials))
       return { ...NO_CREDENTIALS, AWS_PROFILE: scope.profile }
     const { accessKeyId, secretAccessKey, sessionToken, expiration } = credentials
+    const { env } = process
+    const profile = await readProfile(scope)
     return {
       ...NO_CREDENTIALS,
       AWS_ACCESS_KEY_ID: accessKeyId,
       AWS_SECRET_ACCESS_KEY: secretAccessKey,
       AWS_SESSION_TOKEN: sessionToken,
       AWS_CREDENTIAL_EXPIRATION: expiration?.toISOString(),
-      AWS_CA_BUNDLE: process.env['AWS_CA_BUNDLE'] || (await readProfile(scope))['ca_bundle'],
+      AWS_CA_BUNDLE: env['AWS_CA_BUNDLE'] || profile['ca_bundle'],
+      AWS_USE_FIPS_ENDPOINT: env['AWS_USE_FIPS_ENDPOINT'] || profile['use_fips_endpoint'],
+      AWS_USE_DUALSTACK_ENDPOINT:
+        env['AWS_USE_DUALSTACK_ENDPOINT'] || profile['use_dualstack_endpoint'],
       LOCKSTEP_SIGNED_IN: signedInMarker(scope, accessKeyId),
     }
   }

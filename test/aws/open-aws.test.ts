@@ -304,6 +304,18 @@ describe('the credentials of a hook', () => {
   })
 
   test.each([
+    'use_fips_endpoint',
+    'use_dualstack_endpoint',
+  ])("a hook gets the profile's %s, unless the shell overrides it", async (setting) => {
+    const variable = `AWS_${setting.toUpperCase()}`
+    const scope = { ...EU, profile: 'keys' }
+    await home.configure(KEYS, `${setting} = true`)
+    expect(await aws.variablesForHook(scope)).toHaveProperty(variable, 'true')
+    process.env[variable] = 'false'
+    expect(await aws.variablesForHook(scope)).toHaveProperty(variable, 'false')
+  })
+
+  test.each([
     ['lockstep.yaml', { profile: 'mfa' }],
     ['AWS_PROFILE', {}],
   ])('a lockstep in the hook needs no second MFA code for the profile of %s', async (_, identity) => {
