@@ -1,4 +1,5 @@
 // The rules for the text of the hooks that we print. test/e2e/recipes runs those hooks.
+import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { parse } from 'yaml'
@@ -38,4 +39,16 @@ test('the example for EKS has the recipe without downtime', () => {
 
 test("the recipe for systemd resets the unit's start limit, which a first day would reach", () => {
   expect(blockOf('systemd with a file', 'yaml')).toMatch(/reset-failed signer\n.* restart signer/)
+})
+
+test('the recipe for Kubernetes gives up on a pod after 30 minutes, even if each poll is slow', () => {
+  // Once it's unset, SECONDS is an ordinary variable, which each poll advances by a minute.
+  const standIns = `unset SECONDS; SECONDS=0
+    sleep() { ((SECONDS += 60)); echo poll; }
+    aws() { :; }
+    kubectl() { echo 1; }`
+  const hook = HOOKS.find(({ code }) => code.includes("pods haven't stopped"))
+  const { status, stdout } = spawnSync('bash', ['-euc', `${standIns}\n${hook?.code}`])
+  expect(status).toBe(1)
+  expect(String(stdout).match(/poll/g)).toHaveLength(30)
 })

@@ -146,7 +146,10 @@ testWith(
   PROGRAMS,
   "the recipe for a Secret waits for a Job's pod only until that completes",
   async () => {
-    const withFewPolls = blockOf(WITH_SECRET, 'yaml').replace('{1..900}', '{1..3}')
+    const withFewPolls = blockOf(WITH_SECRET, 'yaml').replace(
+      'sleep 2',
+      'sleep 2; ((SECONDS += 600))',
+    )
     await using fixture = await RecipeFixture.open(withFewPolls)
     await using clusters = await deploy(fixture, parse(SECRET_RULES))
     const cluster = clusters['us-east-1']
