@@ -204,7 +204,11 @@ export function unknownCommandError(
     families.includes(last) || isSafeToShow(last, words) ? ` "${typed.join(' ')}"` : ''
 
   const family = families.includes(second) ? ` ${second}` : ''
-  const suggestion = guessCommand(first, family || second.startsWith('-') ? '' : second, names)
+  // A guess from the topic alone could turn `rotate --yes rollback` into a new rotation.
+  const isFlagTooEarly = isTopic && second.startsWith('-')
+  const suggestion = isFlagTooEarly
+    ? `${first} --help`
+    : guessCommand(first, family || second.startsWith('-') ? '' : second, names)
   const step = helpStep(
     'Try this instead:',
     suggestion.endsWith('--help') ? suggestion : suggestion + family,
@@ -213,7 +217,7 @@ export function unknownCommandError(
     'USAGE',
     new Message(
       `unknown command${quotedCommand}`,
-      isTopic && second.startsWith('-') && 'It needs a second word, before any flags.',
+      isFlagTooEarly && `Put a subcommand right after "${first}", before any flags.`,
     ),
     translateCmuCommand(argv) ?? step,
   )

@@ -24,6 +24,7 @@ test.each([
   ['rotate payments', 'rotate start payments'],
   ['rotate TEST-secret', 'rotate --help'],
   ['rotate cancel payments', 'rotate --help'],
+  ['rotate --yes rollback', 'rotate --help'],
   ['rotate undo', 'rotate rollback'],
   ['dr undo', 'dr --help'],
   ['keys list', 'keys --help'],
