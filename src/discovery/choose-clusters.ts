@@ -183,8 +183,8 @@ function unexpectedFailures(failures: readonly RegionFailure[]): RegionFailure[]
 }
 
 /**
- * Returns the step that gets past a failed search. It prefers `--skip`, with which the command
- * reminds the person of the Regions that it has left out.
+ * Returns the step that gets past a failed search. It prefers `--skip`, with which a password change
+ * or a new config reminds the person of the Regions that it has left out.
  */
 function stepAfterFailedSearch(
   { io, refs }: ClusterSelector,

@@ -116,7 +116,7 @@ test.each([
   expect((await workspace.passwords()).hsms).toEqual(['new', 'new'])
 })
 
-test("a core dump would have no memory of lockstep, or of a hook's program", async () => {
+test("lockstep empties its coredump_filter, which a hook's programs inherit", async () => {
   await using workspace = await Workspace.open('cloudhsm-cli', {
     'after-change': 'cat /proc/{$PPID,self}/coredump_filter > filters',
   })
