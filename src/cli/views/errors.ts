@@ -205,8 +205,8 @@ export function unknownCommandError(
 
   const family = families.includes(second) ? ` ${second}` : ''
   // A guess from the topic alone could turn `rotate --yes rollback` into a new rotation.
-  const isFlagTooEarly = isTopic && second.startsWith('-')
-  const suggestion = isFlagTooEarly
+  const lacksSubcommand = isTopic && (second.startsWith('-') || (family !== '' && argv.length > 2))
+  const suggestion = lacksSubcommand
     ? `${first} --help`
     : guessCommand(first, family || second.startsWith('-') ? '' : second, names)
   const step = helpStep(
@@ -217,7 +217,7 @@ export function unknownCommandError(
     'USAGE',
     new Message(
       `unknown command${quotedCommand}`,
-      isFlagTooEarly && `Put a subcommand right after "${first}", before any flags.`,
+      lacksSubcommand && `Put a subcommand right after "${first}", before any family or flag.`,
     ),
     translateCmuCommand(argv) ?? step,
   )

@@ -25,6 +25,7 @@ test.each([
   ['rotate TEST-secret', 'rotate --help'],
   ['rotate cancel payments', 'rotate --help'],
   ['rotate --yes rollback', 'rotate --help'],
+  ['rotate payments rollback', 'rotate --help'],
   ['rotate undo', 'rotate rollback'],
   ['dr undo', 'dr --help'],
   ['keys list', 'keys --help'],
