@@ -204,11 +204,10 @@ export function unknownCommandError(
     families.includes(last) || isSafeToShow(last, words) ? ` "${typed.join(' ')}"` : ''
 
   const family = families.includes(second) ? ` ${second}` : ''
+  const subcommand = family || second.startsWith('-') ? '' : second
   // A guess from the topic alone could turn `rotate --yes rollback` into a new rotation.
   const lacksSubcommand = isTopic && (second.startsWith('-') || (family !== '' && argv.length > 2))
-  const suggestion = lacksSubcommand
-    ? `${first} --help`
-    : guessCommand(first, family || second.startsWith('-') ? '' : second, names)
+  const suggestion = lacksSubcommand ? `${first} --help` : guessCommand(first, subcommand, names)
   const step = helpStep(
     'Try this instead:',
     suggestion.endsWith('--help') ? suggestion : suggestion + family,
