@@ -46,7 +46,7 @@ export interface RegionCheckOptions {
   readonly skip?: Skip | undefined
   /**
    * Whether passwords that were refused may be tried once more. `stored-once` allows that for a
-   * stored password, unless a failover or failback has done so.
+   * stored password, unless an earlier run has used up its one retry.
    */
   readonly retry?: boolean | 'stored-once' | undefined
   /**

@@ -169,11 +169,11 @@ export function renderSelftest(
 }
 
 function headlineOf({ tests, canceled, cleanUpErrors }: SelftestResult, where: string): Headline {
-  const sortByOutcome = groupBy(tests, ({ outcome }) => outcome)
+  const testsByOutcome = groupBy(tests, ({ outcome }) => outcome)
   const total = pluralize(tests.length, 'test')
-  const failed = sortByOutcome.get('failed')?.length
+  const failed = testsByOutcome.get('failed')?.length
   if (failed) return new Headline('failed', `${failed} of ${total} failed${where}`)
-  const passed = sortByOutcome.get('passed')?.length ?? 0
+  const passed = testsByOutcome.get('passed')?.length ?? 0
   const text = `${canceled ? 'Canceled after ' : ''}${passed} of ${total} passed${where}`
   if (cleanUpErrors.length > 0) return new Headline('warning', `${text}, but you have to clean up`)
   return new Headline(passed === tests.length ? 'ok' : 'unknown', text)

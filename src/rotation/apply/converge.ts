@@ -203,7 +203,7 @@ async function runStages(run: Run): Promise<void> {
       later,
     })
     const stage = beginStage(run, goals)
-    run.writer.resetLogoutWait()
+    run.writer.resetRetryWindow()
     if (index > 0) await prepareLaterStage(stage)
 
     // A signal can fail the first half of a stage. What follows gets the applications running

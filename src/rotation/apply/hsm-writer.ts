@@ -75,7 +75,7 @@ export class HsmWriter {
    * When `#repeatOrThrow` stops repeating the stage's writes, in milliseconds since 1970.
    * Its first wait sets it. The writers of the stage's undo share this object.
    */
-  #logoutWait: { endsAt?: number } = {}
+  #retryWindow: { endsAt?: number } = {}
 
   /**
    * @param goals the Regions' goals, in the order in which they will be set
@@ -126,8 +126,8 @@ export class HsmWriter {
   }
 
   /** Gives a new stage the whole of `wait-for-logout` for writes that fail without a known reason. */
-  resetLogoutWait(): void {
-    this.#logoutWait = {}
+  resetRetryWindow(): void {
+    this.#retryWindow = {}
   }
 
   /**
@@ -139,7 +139,7 @@ export class HsmWriter {
     const writer = new HsmWriter(family, [goal], sessions, guard, leases, retries, createdUsers)
     writer.stopCopying()
     writer.#isForUndo = true
-    writer.#logoutWait = this.#logoutWait
+    writer.#retryWindow = this.#retryWindow
     return writer
   }
 
@@ -400,8 +400,8 @@ export class HsmWriter {
       !lacksUser(await session.listUsers(target), user)
     if (!isRepeatable) throw writeError(this.family, write, firstFailure)
 
-    this.#logoutWait.endsAt ??= clock.now() + settings.waitForLogoutMs
-    const endsAt = Math.min(this.#logoutWait.endsAt, firstFailure.approvedUntil ?? Infinity)
+    this.#retryWindow.endsAt ??= clock.now() + settings.waitForLogoutMs
+    const endsAt = Math.min(this.#retryWindow.endsAt, firstFailure.approvedUntil ?? Infinity)
     let failure: WriteFailure | null = firstFailure
     await waitFor(this.family, {
       what: `${formatTarget(target)} to accept the change of ${user.name}`,
