@@ -67,7 +67,7 @@ async function findRestorePoint(
     findings.note(
       'OLD_BACKUP',
       `${where} would lack the keys that were made since ${formatDay(backup.createdAt)}`,
-      'See "Keep a cold Region up to date" in docs/disaster-recovery.md.',
+      'See "Keep a cold Region up to date" in docs/drills.md.',
     )
   }
   return backup ? { scope, cluster, backup } : null

@@ -214,7 +214,7 @@ function nothingToCompareError(plans: readonly KeySyncPlan[]): LockstepError {
       headline,
       `There are no HSMs in ${formatList([...new Set(coldRegions)])}. A cold Region gets its keys from its backup when you start it.`,
     ),
-    'To give it newer keys, follow "Keep a cold Region up to date" in docs/disaster-recovery.md.',
+    'To give it newer keys, follow "Keep a cold Region up to date" in docs/drills.md.',
   )
 }
 

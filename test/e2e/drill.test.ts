@@ -55,7 +55,7 @@ test.each([
 
   const script =
     page === 'guide'
-      ? drillBlocks(sectionOf('Prepare', 'docs/disaster-recovery.md'))[standby.guideBlock]
+      ? drillBlocks(sectionOf('Run a drill', 'docs/drills.md'))[standby.guideBlock]
       : drillBlocks((await run('dr:runbook')).stdout)
           .filter((block) => !ON_HOST.test(block))
           .join('')
@@ -85,7 +85,7 @@ test.each([
 
   const [block] = blocksAfter(
     'Script a cold drill',
-    sectionOf('Prepare', 'docs/disaster-recovery.md'),
+    sectionOf('Script a cold drill', 'docs/drills.md'),
   )
   const script = `lockstep() { "$NODE" "$PROGRAM" "$@" || return; [ "$2" != failover ] || return ${exitCode}; }\n${block}`
   const env = { ...fleet.env, NODE: process.execPath, PROGRAM: projectPath('bin/run.js') }
