@@ -117,6 +117,8 @@ export interface FamilyCheck {
 interface CheckOptions extends RegionCheckOptions {
   /** Whether to ask STS who makes the check. A private network may have no route to it. */
   readonly identifiesCaller?: boolean
+  /** Reports each Region whose HSMs have answered, whether or not a login has succeeded there. */
+  onHsmsAnswered?(region: RegionName): void
 }
 
 /**
@@ -155,8 +157,9 @@ export async function checkFamilies(
   families: Families,
   options: Omit<CheckOptions, 'skip'> = {},
 ): Promise<FamilyCheck[]> {
+  const answering: RegionName[] = []
   function check(family: FamilyContext, skip: Skip): Promise<FamilyCheck> {
-    return checkFamily(family, { ...options, skip })
+    return checkFamily(family, { ...options, skip, onHsmsAnswered: (name) => answering.push(name) })
   }
 
   if (families.names.length === 1) return [await families.single(check)]
@@ -167,7 +170,7 @@ export async function checkFamilies(
     if (hasCode(result, 'INTERRUPTED')) throw result
     return result instanceof LockstepError ? uncheckedFamily(family, result) : result
   })
-  return widenFailovers(families.opened, results)
+  return widenFailovers(families.opened, results, answering)
 }
 
 /**
@@ -182,6 +185,8 @@ export async function checkFamily(
   const results = await runChecks(family, options)
   const { settings } = family
   const { checked, familyFindings, status } = results
+  for (const { name, listings, probe } of checked)
+    if (listings.length > 0 && probe !== 'unreachable') options.onHsmsAnswered?.(name)
   const scopes = checked
     .filter(({ clusters }) => options.identifiesCaller && clusters !== null)
     .map(({ name }) => family.scopeOf(name))

@@ -117,8 +117,8 @@ export async function operateFleet(standbys: Standbys, clusters: 'shared' | 'own
   return { world, names, open, enter, follow, workingStandbys, isFailedOver }
 }
 
-/** Returns the `dr` commands under "Next:" and "And:" of a screen, up to any "Or:", without `lockstep`. */
+/** Returns the `dr` commands under "Next:" and "And:" of a screen, without `lockstep`. */
 export function advisedIn(screen: string): string[] {
-  const [steps = ''] = screen.split(/^Next:/m)[1]?.split(/^Or:/m) ?? []
-  return steps.match(/(?<=^ +lockstep )dr .*/gm) ?? []
+  const steps = screen.match(/^(Next|And):.*(\n .*)*/gm) ?? []
+  return steps.flatMap((step) => step.match(/(?<=^ +lockstep )dr .*/gm) ?? [])
 }

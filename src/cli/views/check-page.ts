@@ -5,7 +5,7 @@ import type { FamilyCheck } from '../../check/check-family.js'
 import { userName } from '../../core/model/hsm-user.js'
 import type { GlobalFlags } from '../../core/steps/global-flags.js'
 import { formatDay, formatDuration, formatMinute } from '../../core/text/format.js'
-import { mostUrgentSteps } from '../../family/next-step/several-families.js'
+import { stepsOfUrgentFamilies } from '../../family/next-step/several-families.js'
 import type { Row } from '../render/blocks.js'
 import { Facts, Table } from '../render/blocks.js'
 import { renderReport, section, toHtml } from '../render/html.js'
@@ -63,7 +63,7 @@ export function renderCheckPage(
   ]
   const findings = [
     ...renderProblems(sorted, true),
-    ...renderSteps(...mostUrgentSteps(worstLast(families))),
+    ...renderSteps(...stepsOfUrgentFamilies(worstLast(families))),
   ]
   const details = sorted.map((check) => {
     return section(families.length > 1 ? verdictOnChecks([check]) : 'Regions and history', [

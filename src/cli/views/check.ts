@@ -2,7 +2,7 @@
 
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
 import { formatList } from '../../core/text/format.js'
-import { mostUrgentSteps, suggests } from '../../family/next-step/several-families.js'
+import { stepsOfUrgentFamilies } from '../../family/next-step/several-families.js'
 import type { Condition } from '../../family/regions/condition.js'
 import type { Finding, Readiness } from '../../family/results/findings.js'
 import { isAboutKeys, readinessOf } from '../../family/results/findings.js'
@@ -57,7 +57,7 @@ const SHOWN_NOTES: readonly Finding['code'][] = ['STARTED', 'OLD_BACKUP']
  */
 export function renderCheck({ families }: CheckReport, verbose = false): Block[] {
   const sorted = worstLast(families)
-  const step = renderSteps(...mostUrgentSteps(sorted))
+  const step = renderSteps(...stepsOfUrgentFamilies(sorted))
   if (families.length === 1 || verbose)
     return paragraphs(...sorted.map((check) => renderFamilyCheck(check, verbose)), step)
 
@@ -185,27 +185,8 @@ export function reasonOf({ state, findings }: FamilyCheck): string {
   return state === 'ready' ? '' : (worst?.message.headline ?? '')
 }
 
-/**
- * Sorts the ready families first, and then those that aren't. Last come those with a Region that is
- * stopped, unless another run is still at work there. During an outage, that goes for any Region that
- * doesn't work, and just before them come the families that have yet to fail over. That way, one
- * family's failback can't hide another's repair or failover.
- */
+/** Sorts the families by their state, with the ready ones first. */
 export function worstLast(families: readonly FamilyCheck[]): FamilyCheck[] {
   const states = Object.keys(READINESS)
-  const lost = families.flatMap(({ outage }) => outage?.lost ?? [])
-  function rankOf(family: FamilyCheck): number {
-    const { state, regions, findings, outage } = family
-    // A family without a standby can only wait for its Region, and must not hide the others' failover.
-    if (regions.length === 1 && regions[0]?.condition === 'unreachable')
-      return states.indexOf('unknown') - 0.5
-    const isInUse = findings.some(({ code }) => code === 'IN_USE')
-    const isDown = regions.some(({ stopped, works }) => stopped || (outage && works === false))
-    if (isDown && !isInUse) return states.length + 1
-    const needsFailover =
-      suggests(family, 'dr failover') &&
-      regions.some(({ region, condition }) => condition === 'unreachable' && lost.includes(region))
-    return needsFailover ? states.length : states.indexOf(state)
-  }
-  return families.toSorted((a, b) => rankOf(a) - rankOf(b))
+  return families.toSorted((a, b) => states.indexOf(a.state) - states.indexOf(b.state))
 }

@@ -1,7 +1,7 @@
 // The last screen of a change, for one family or for several, and each family's notification.
 
 import type { Step } from '../../core/steps/step.js'
-import { mostUrgentSteps } from '../../family/next-step/several-families.js'
+import { stepsOfWorstFamily } from '../../family/next-step/several-families.js'
 import type { Notice } from '../../family/notify/notify.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import {
@@ -84,7 +84,7 @@ export function renderResults<Result extends CommandResult>(
     ),
     renderSteps(
       ...nonFailures.flatMap((result) => [result.delivery, ...(view.firstSteps?.(result) ?? [])]),
-      ...(nextSteps.length > 0 ? nextSteps : mostUrgentSteps(sortByOutcome(unplanned))),
+      ...(nextSteps.length > 0 ? nextSteps : stepsOfWorstFamily(sortByOutcome(unplanned))),
     ),
   )
 }

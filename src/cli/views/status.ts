@@ -7,7 +7,7 @@ import { isoTime } from '../../core/io/clock.js'
 import { userName } from '../../core/model/hsm-user.js'
 import { formatList } from '../../core/text/format.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
-import { mostUrgentSteps } from '../../family/next-step/several-families.js'
+import { stepsOfUrgentFamilies } from '../../family/next-step/several-families.js'
 import { isRefusing } from '../../family/regions/condition.js'
 import type {
   GenerationStatus,
@@ -70,7 +70,7 @@ export function renderStatus(
       alternating.includes(status.family) ? activeUserCell(region) : '',
     ]),
   )
-  const [verdict, ...otherVerdicts] = verdictsOn(byUrgency(families).reverse())
+  const [verdict, ...otherVerdicts] = verdictsOn(worstLast(families).reverse())
   return paragraphs(
     new Headline(verdict.tone, verdict.text),
     new Table(
@@ -101,7 +101,7 @@ export function renderStatus(
           "The run's log says why it paused, and has the output of any hook.",
       ]),
     ],
-    renderSteps(...mostUrgentSteps(byUrgency(families))),
+    renderSteps(...stepsOfUrgentFamilies(worstLast(families))),
   )
 }
 
@@ -128,14 +128,10 @@ function subjectOf(families: readonly Status[]): string {
   return families.length === 1 ? `${families[0]?.family} is` : `${families.length} families are`
 }
 
-/** Sorts families so that the one whose step is the most urgent comes last. */
-export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[] {
-  const order = ['current', ...STATES_WORST_FIRST.toReversed()]
-  // A failback can wait, but not a Region that may have just been lost, if a standby can take over.
-  const rankOf = ({ state, outage, regions }: Status) =>
-    order.indexOf(state) +
-    (outage || (state === 'unknown' && regions.length > 1) ? order.length : 0)
-  return families.toSorted((a, b) => rankOf(a) - rankOf(b))
+/** Sorts the families by their state, with the current ones first. */
+function worstLast(families: readonly StatusWithStep[]): StatusWithStep[] {
+  const states = ['current', ...STATES_WORST_FIRST.toReversed()]
+  return families.toSorted((a, b) => states.indexOf(a.state) - states.indexOf(b.state))
 }
 
 /** Returns a warning if a family has only cold Regions, apart from any that are or seem lost. */

@@ -3,69 +3,69 @@
 // of an error. So this file only selects steps, and says which families they're for.
 
 import { isDeepStrictEqual } from 'node:util'
-import { distinctBy } from '../../core/collections.js'
-import { type CommandName, type FlagValues, LockstepCommand } from '../../core/steps/command.js'
-import type { Step } from '../../core/steps/step.js'
+import { distinctBy, groupBy } from '../../core/collections.js'
+import { type CommandName, LockstepCommand } from '../../core/steps/command.js'
+import { type Step, stepLines } from '../../core/steps/step.js'
 import { uncapitalize } from '../../core/text/format.js'
+import { CONDITIONS, type Condition } from '../regions/condition.js'
 import { FailoverCommand, type FamilyStep } from './widen-failovers.js'
 
 /**
- * Returns the step of the most urgent family that has one, if any has. If that is a resume, and other
- * families are paused too, it's a resume of all. Only a failover or a failback comes with the steps
- * of other families.
- * @param families sorted as on the screen, with the most urgent last
+ * Why a family needs its step, from the most to the least urgent. A family that must start its last
+ * Region has nothing else left. Starting a spare cluster takes minutes, so other work goes first.
  */
-export function mostUrgentSteps(families: readonly FamilyStep[]): Step[] {
-  const urgent = mostUrgentFamily(families)
-  if (!urgent?.next) return []
-  if (suggests(urgent, 'dr failover', 'dr failback')) return outageSteps(urgent, families)
-  const { family, next: step } = urgent
-  const resumeOfAll = asResumeOfAll(step)
-  if (resumeOfAll && families.filter(({ next }) => asResumeOfAll(next)).length > 1)
-    return [resumeOfAll]
-  if (!mustNameFamily(step, families)) return [step]
-  return [{ ...step, instruction: `For ${family}, ${uncapitalize(step.instruction)}` }]
+const URGENCIES = [
+  'start-last-region',
+  'failover',
+  'stopped',
+  'not-working',
+  'start-spare',
+  'can-wait',
+] as const
+
+type Urgency = (typeof URGENCIES)[number]
+
+/** The commands that wait while another family's main step is one of those in their list. */
+const WAITS_FOR: { readonly [Name in CommandName]?: readonly CommandName[] } = {
+  // With `--all`, it would end the failover that the other family still needs.
+  'dr failback': ['dr failover'],
+  // A broken hook may be why the other family is unfinished, and would stop this one too. The step
+  // is `status` while another run is still at work.
+  'rotate start': ['rotate resume', 'repair', 'status'],
+}
+
+/** A family's step, with what `status` or `check` has seen of its Regions. */
+interface FamilyReport extends FamilyStep {
+  readonly regions: readonly { readonly condition: Condition; readonly stopped: boolean | null }[]
+}
+
+/** A step that a screen may show. */
+interface Candidate {
+  readonly step: Step
+  readonly urgency: Urgency
 }
 
 /**
- * Returns the failovers or the failbacks that cover every family, with the most urgent first. A
- * command that names its family says nothing about the others, so this screen must have them all.
- * If a family has to start its last Region, it's the failovers.
+ * Returns the steps for `status` and `check`: those of all urgent families, with the most urgent
+ * first, or else that of the worst family.
+ * @param families sorted with the worst last
  */
-function outageSteps(urgent: FamilyStep, families: readonly FamilyStep[]): Step[] {
-  const isFailover = suggests(urgent, 'dr failover') || families.some(startsLastRegion)
-  // The sort is stable, so among equals, the family that was last on the screen comes first.
-  const candidates = families
-    .filter((family) => suggests(family, isFailover ? 'dr failover' : 'dr failback'))
-    .sort((a, b) => urgencyOfStart(a) - urgencyOfStart(b))
-    .reverse()
-  // One command with `--all` is enough.
-  const chosen = distinctBy(candidates, (step) => (flagsOf(step)['all'] ? '--all' : step.family))
-  const steps = chosen.flatMap(({ next }) => next ?? [])
-  // Between the commands, an "Or:" would seem to end the list. So the most urgent step's "Or:" moves
-  // below the last command, and the others are dropped.
-  return steps.map((step) => ({
-    ...step,
-    alternative: step === steps.at(-1) ? steps[0]?.alternative : undefined,
-  }))
+export function stepsOfUrgentFamilies(families: readonly FamilyReport[]): Step[] {
+  const candidates = candidatesOf(families)
+  const urgent = candidates.filter(({ urgency }) => urgency !== 'can-wait')
+  return arrange(urgent.length > 0 ? urgent : candidates.slice(0, 1), candidates)
 }
 
 /**
- * Ranks the start of a last Region highest, since that family has nothing else left. The start of
- * one family's spare cluster ranks lowest, since it takes minutes.
+ * Returns the steps for the end of a change, which are those of the worst family. Another family's
+ * step may date from before a Region was lost, so only failovers and failbacks come along.
+ * @param families sorted with the worst last
  */
-function urgencyOfStart(family: FamilyStep): number {
-  if (startsLastRegion(family)) return 1
-  const { start, all } = flagsOf(family)
-  return !all && Array.isArray(start) && start.length > 0 ? -1 : 0
-}
-
-function startsLastRegion({ next }: FamilyStep): boolean {
-  return next?.command instanceof FailoverCommand && next.command.startsLastRegion
-}
-
-function flagsOf({ next }: FamilyStep): FlagValues {
-  return next?.command instanceof LockstepCommand ? next.command.flags : {}
+export function stepsOfWorstFamily(families: readonly FamilyStep[]): Step[] {
+  const candidates = candidatesOf(
+    families.map(({ family, next }) => ({ family, next, regions: [] })),
+  )
+  return arrange(candidates.slice(0, 1), candidates)
 }
 
 /**
@@ -83,24 +83,108 @@ export function asResumeOfAll(step: Step | null): Step | null {
   }
 }
 
-/**
- * Returns the last family that has a step. But a new rotation waits for another family's resume or
- * repair. A broken hook may be why that family needs one, and would stop this one too.
- */
-function mostUrgentFamily(families: readonly FamilyStep[]): FamilyStep | undefined {
-  const last = families.findLast(({ next }) => next !== null)
-  if (last === undefined || !suggests(last, 'rotate start')) return last
-  return families.findLast((family) => suggests(family, 'rotate resume', 'repair')) ?? last
+/** Returns the steps that needn't wait for another family, with the worst family's first. */
+function candidatesOf(families: readonly FamilyReport[]): Candidate[] {
+  return families.toReversed().flatMap(({ family, next, regions }) => {
+    const others = families.filter((other) => other.family !== family)
+    const step = [next, next?.alternative].find((choice) => choice && !mustWait(choice, others))
+    if (!step) return []
+    return { step: withFamilyName(step, family, others), urgency: urgencyOf(step, regions) }
+  })
 }
 
-/** Tells whether a family's next step is one of these commands. */
-export function suggests({ next }: FamilyStep, ...names: CommandName[]): boolean {
-  return next?.command instanceof LockstepCommand && names.includes(next.command.name)
+function mustWait(step: Step, others: readonly FamilyStep[]): boolean {
+  const name = lockstepCommandOf(step)?.name
+  const awaited = (name && WAITS_FOR[name]) ?? []
+  return awaited.some((first) => others.some(({ next }) => lockstepCommandOf(next)?.name === first))
 }
 
-/** Tells whether a step would seem to be for all of these families, although it isn't. */
-function mustNameFamily(step: Step, families: readonly FamilyStep[]): boolean {
+/** Names a step's family, if the step would otherwise seem to be for all families. */
+function withFamilyName(step: Step, family: string, others: readonly FamilyStep[]): Step {
   // One of lockstep's commands names its family, or has `--all`.
-  if (step.command instanceof LockstepCommand) return false
-  return families.some(({ next }) => !isDeepStrictEqual(next, step))
+  if (lockstepCommandOf(step) || others.every(({ next }) => isDeepStrictEqual(next, step)))
+    return step
+  return { ...step, instruction: `For ${family}, ${uncapitalize(step.instruction)}` }
+}
+
+/** Returns a step's urgency. A failover counts even if it's only the alternative. */
+function urgencyOf(step: Step, regions: FamilyReport['regions']): Urgency {
+  const failover = stepLines(step).find((line) => line instanceof FailoverCommand)
+  if (failover?.startsLastRegion) return 'start-last-region'
+  if (failover && !startsForOneFamily(failover)) return 'failover'
+  if (regions.some(({ stopped }) => stopped)) return 'stopped'
+  if (regions.some(({ condition }) => CONDITIONS[condition].works === false)) return 'not-working'
+  return failover ? 'start-spare' : 'can-wait'
+}
+
+function startsForOneFamily({ flags: { start, all } }: FailoverCommand): boolean {
+  return !all && Array.isArray(start) && start.length > 0
+}
+
+/**
+ * Returns the chosen steps as a screen lists them. A failover or failback that names its family says
+ * nothing about the others, so it brings theirs along.
+ */
+function arrange(chosen: readonly Candidate[], candidates: readonly Candidate[]): Step[] {
+  const shown = candidates.filter(
+    (candidate) =>
+      chosen.includes(candidate) ||
+      (isForOutage(candidate.step) &&
+        chosen.some(({ step }) => kindOf(step) === kindOf(candidate.step))),
+  )
+  const mergesResumes = canResumeAll(candidates.map(({ step }) => step))
+  const steps = sortByUrgency(shown).map((step) => (mergesResumes && asResumeOfAll(step)) || step)
+  return shareAlternatives(withoutRepeats(steps))
+}
+
+/**
+ * Tells whether one resume should serve several families. In an outage, it would also stop the last
+ * Region of a family that has failed over.
+ */
+function canResumeAll(steps: readonly Step[]): boolean {
+  return steps.filter(asResumeOfAll).length > 1 && !steps.some(isForOutage)
+}
+
+/** Returns the most urgent steps first. Among equally urgent ones, each kind stays together. */
+function sortByUrgency(candidates: readonly Candidate[]): Step[] {
+  return URGENCIES.flatMap((level) => {
+    const steps = candidates.filter(({ urgency }) => urgency === level).map(({ step }) => step)
+    return [...groupBy(steps, kindOf).values()].flat()
+  })
+}
+
+/** Keeps the first of equal steps, and of those that run the same command with `--all`. */
+function withoutRepeats(steps: readonly Step[]): Step[] {
+  return distinctBy(steps, (step) => {
+    const command = lockstepCommandOf(step)
+    return command?.flags['all'] ? command.name : JSON.stringify(step)
+  })
+}
+
+/**
+ * Moves the first "Or:" of each kind of step below that kind's last command, and drops the others.
+ * Between those commands, an "Or:" would seem to end the list.
+ */
+function shareAlternatives(steps: readonly Step[]): Step[] {
+  return steps.map((step) => {
+    const alike = steps.filter((other) => kindOf(other) === kindOf(step))
+    return { ...step, alternative: step === alike.at(-1) ? alike[0]?.alternative : undefined }
+  })
+}
+
+/** Returns a key that all failovers share, as do all failbacks, and other steps that read alike. */
+function kindOf(step: Step): string {
+  const { instruction, alternative } = step
+  return JSON.stringify(
+    isForOutage(step) ? lockstepCommandOf(step)?.name : [instruction, alternative?.instruction],
+  )
+}
+
+function isForOutage(step: Step): boolean {
+  const name = lockstepCommandOf(step)?.name
+  return name === 'dr failover' || name === 'dr failback'
+}
+
+function lockstepCommandOf(step: Step | null): LockstepCommand | undefined {
+  return step?.command instanceof LockstepCommand ? step.command : undefined
 }

@@ -67,17 +67,21 @@ export function failoverCommand(family: FamilyContext, action: FailoverAction): 
  * Returns the results with `--all` in the failovers that they suggest, or unchanged if the families
  * have lost different Regions. A failover that starts a Region then starts those of all families,
  * since separate commands would each take as long.
+ * @param answering the Regions in which some family's HSMs have just answered. A failover from one
+ *   of those isn't widened, since that family hasn't lost it.
  */
 export function widenFailovers<Result extends ResultWithSteps>(
   families: readonly FamilyContext[],
   results: readonly Result[],
+  answering: readonly RegionName[] = [],
 ): Result[] {
   function suggestedAsLost(family: FamilyContext): RegionName[] {
     const result = results.find((candidate) => candidate.family === family.settings.name)
     return widenableIn(result).flatMap(({ flags }) => ownRegions(family, flags['lost']))
   }
 
-  if (haveLostDifferentRegions(families, suggestedAsLost)) return [...results]
+  const isPartialLoss = families.flatMap(suggestedAsLost).some((name) => answering.includes(name))
+  if (isPartialLoss || haveLostDifferentRegions(families, suggestedAsLost)) return [...results]
   const allStarts = [...new Set(results.flatMap(widenableIn).flatMap(({ start }) => start))]
   return results.map((result) => widenResult(result, allStarts))
 }

@@ -10,10 +10,9 @@ import { renderCheck } from '../../../src/cli/views/check.js'
 import { renderResults } from '../../../src/cli/views/command-result.js'
 import { renderPlan } from '../../../src/cli/views/plan.js'
 import { planHeadline } from '../../../src/cli/views/plan-wording.js'
-import { byUrgency } from '../../../src/cli/views/status.js'
+import { renderStatus } from '../../../src/cli/views/status.js'
 import { NO_GLOBAL_FLAGS } from '../../../src/core/steps/global-flags.js'
 import { Secret } from '../../../src/core/text/secret.js'
-import { mostUrgentSteps } from '../../../src/family/next-step/several-families.js'
 import { PROMPT_SOURCE } from '../../../src/family/settings/password-source.js'
 import { readStatus } from '../../../src/status/status-report.js'
 import { errorOf } from '../../assertions/errors.js'
@@ -145,9 +144,7 @@ test("the status of several families ends with a paused family's step, not with 
   const paused = await rotatedWorld()
   await paused.change('rotate', { pauseBefore: EU })
   const families = [await paused.run(readStatus), await new World().run(readStatus)]
-  expect(mostUrgentSteps(byUrgency(families)).flatMap(commandsIn)[0]).toBe(
-    'lockstep rotate resume payments',
-  )
+  expect(commandsIn(renderStatus(families))[0]).toBe('lockstep rotate resume payments')
 })
 
 test("the status of several families ends with a Region that doesn't answer, not with a failback", async () => {
@@ -155,9 +152,7 @@ test("the status of several families ends with a Region that doesn't answer, not
   await failedOver.run((family) => failOverOne(family, { lost: [US], confirm: failedOver.confirm }))
   unreachable.setLost(AP)
   const families = [await unreachable.run(readStatus), await failedOver.run(readStatus)]
-  expect(mostUrgentSteps(byUrgency(families)).flatMap(commandsIn)).toEqual([
-    `lockstep dr failover payments --lost ${AP}`,
-  ])
+  expect(commandsIn(renderStatus(families))).toEqual([`lockstep dr failover payments --lost ${AP}`])
 })
 
 test('a family with only one Region is ready, with a note', async () => {
