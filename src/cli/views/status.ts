@@ -36,10 +36,10 @@ export const CHANGE_NAMES: Record<UnfinishedChangeKind, string> = {
 
 /** What a verdict says of a change whose run hasn't released its leases. */
 const RUN_PHRASES: Record<OtherRun, string> = {
-  here: 'is running or was killed',
+  here: 'is running here',
   unseen: 'is running or was killed',
-  'stalled-here': 'was probably killed',
-  silent: 'was probably killed',
+  'stalled-here': 'is running here but seems stuck',
+  silent: 'was killed or cut off from AWS',
   killed: 'was killed',
 }
 
@@ -203,9 +203,10 @@ function warningsOnOtherRuns({ regions, unfinished, otherRun, history }: Status)
   const allLeases = regions.flatMap(({ inUse }) => inUse ?? [])
   return [...groupBy(allLeases, ({ holder }) => holder)].map(([holder, leases]) => {
     const endsAt = isoTime(Math.max(...leases.map(({ until }) => Date.parse(until))))
-    const ending = seemsDead(otherRun)
-      ? '. It has missed a renewal, so the run was probably killed.'
-      : ', unless it is renewed.'
+    const ending =
+      otherRun && seemsDead(otherRun)
+        ? `. It has missed a renewal, so the run ${RUN_PHRASES[otherRun]}.`
+        : ', unless it is renewed.'
     return new Marked('warning', 'In use by another run:', [
       new Quotation(holder),
       ...beginning,

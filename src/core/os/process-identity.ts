@@ -13,6 +13,11 @@ export function readProcessIdentity(): string | undefined {
   }
 }
 
+/** Returns the PID in an identity that `readProcessIdentity` has made. */
+export function pidOf(identity: string): number {
+  return Number(identity.split(' ')[1])
+}
+
 /** What this host knows about a process. One that is suspended is `alive`. */
 export type ProcessState = 'alive' | 'gone' | 'unknown'
 

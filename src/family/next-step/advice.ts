@@ -24,7 +24,7 @@ export type Action =
   | { readonly type: 'rotate admin' }
   /** No command can help, so the reason's sentence is all there is. */
   | { readonly type: 'none' }
-  | { readonly type: 'check'; readonly skip?: Names }
+  | { readonly type: 'check' | 'status'; readonly skip?: Names }
   | {
       readonly type: 'keys sync'
       readonly from: Names

@@ -30,7 +30,7 @@ import {
   withPrecondition,
 } from './advice.js'
 import type { AdviceInputs } from './facts.js'
-import type { Precondition, Reason } from './instructions.js'
+import { describeWaitForProcess, type Precondition, type Reason } from './instructions.js'
 
 /**
  * Advises typing a password that lockstep didn't set, so that lockstep stores it. A person may have
@@ -230,6 +230,18 @@ export function withSecretChecked(inputs: AdviceInputs, advice: Advice): Advice 
   const mayBeForeign =
     inputs.history.decisions.length === 0 && inputs.refusing.length > 0 && refusesEverywhere(inputs)
   return writesSecret && mayBeForeign ? withPrecondition('secret-checked', advice) : advice
+}
+
+/**
+ * Advises waiting for a run that is alive on this host. A takeover wouldn't end that run's hook,
+ * which could then stop a Region again.
+ */
+export function adviceForRunOnThisHost({ otherRunPid, skip }: AdviceInputs): Advice | null {
+  if (otherRunPid === null) return null
+  return {
+    action: { type: 'status', skip: skip.flagValues },
+    reason: { text: `${describeWaitForProcess(otherRunPid)} Then see what is left to do:` },
+  }
 }
 
 /** Returns the same advice for a family whose leases another run holds. */

@@ -25,6 +25,7 @@ import {
   adviceForInactiveUser,
   adviceForPausedRehearsal,
   adviceForRegionToRepair,
+  adviceForRunOnThisHost,
   adviceForUnfinishedChange,
   adviseRepair,
   adviseRotation,
@@ -161,13 +162,13 @@ function isLeftoverStandby({ status }: AdviceInputs, name: RegionName): boolean 
 
 /** Advises waiting for a run that holds a lease, and what to do after that. */
 function adviceForOtherRun(inputs: AdviceInputs): Advice | null {
-  if (!inputs.isInUse) return null
+  if (!inputs.isInUse && inputs.otherRunPid === null) return null
   const forOutage = adviceForOutage(inputs)
   if (forOutage) return withPrecondition('other-run-ended', forOutage)
   const neededChange =
     adviceForPasswords(inputs) ??
     (canRepair(inputs) ? adviseRepair(inputs) : adviceForDueRotation(inputs))
-  return neededChange && waitOrTakeOver(neededChange)
+  return adviceForRunOnThisHost(inputs) ?? (neededChange && waitOrTakeOver(neededChange))
 }
 
 /** Advises the remedy of an error that would make any change fail. */

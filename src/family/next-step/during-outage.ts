@@ -5,6 +5,7 @@ import { isColdOutside } from '../regions/status.js'
 import { type Advice, type ChangeAdvice, withAlternative } from './advice.js'
 import {
   adviceForDrift,
+  adviceForRunOnThisHost,
   adviceForUnfinishedChange,
   failbackAction,
   waitOrTakeOver,
@@ -16,7 +17,7 @@ import type { Reason } from './instructions.js'
 export function adviceForReturnedRegion(inputs: AdviceInputs): Advice | null {
   if (inputs.returned.length === 0) return null
   const failback = adviceForDrift(inputs) ?? adviseFailback(inputs)
-  if (inputs.isInUse) return waitOrTakeOver(failback)
+  if (inputs.isInUse) return adviceForRunOnThisHost(inputs) ?? waitOrTakeOver(failback)
   // That AWS answers doesn't show that the Region is usable, so the others may still be needed.
   return withAlternative(failback, adviceForRemainingRegions(inputs))
 }

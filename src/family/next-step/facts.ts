@@ -19,7 +19,7 @@ import {
 } from '../regions/region.js'
 import { computeStatus, regionsWhere, type Status } from '../regions/status.js'
 import type { History } from '../state/history.js'
-import { liveLease } from '../state/lease.js'
+import { liveLease, pidOfOtherRun } from '../state/lease.js'
 import type { FailbackAction } from './advice.js'
 
 /** What a command has found out beyond the family's states and secrets. */
@@ -85,6 +85,8 @@ export interface AdviceInputs extends RunFacts {
   readonly isAnyBroken: boolean
   /** Whether a run that may still be at work has a lease. */
   readonly isInUse: boolean
+  /** The PID of another run that this host sees alive, even if its leases have expired. */
+  readonly otherRunPid: number | null
   readonly requiredChanges: readonly RequiredChange[]
   /** The secrets that have a current password, and that lockstep.yaml no longer names. */
   readonly formerSecrets: readonly string[]
@@ -105,6 +107,7 @@ export function adviceInputs(
       ? requestedSkip
       : requestedSkip.withLost(lostRegions(family.settings, regions))
   const status = computeStatus(family, allRegions, skip, facts.observations)
+  const states = regions.map(({ state }) => state.document)
   const [foreignStateError] = [
     ...family.states.foreignErrors(),
     ...(family.adminContext?.states.foreignErrors() ?? []),
@@ -122,7 +125,8 @@ export function adviceInputs(
     isAnyBroken: status.regions.some(
       ({ condition, owesAfterChange }) => CONDITIONS[condition].needsRepair || owesAfterChange,
     ),
-    isInUse: regions.some(({ state }) => liveLease(state.document, family.clock.now())),
+    isInUse: states.some((state) => liveLease(state, family.clock.now())),
+    otherRunPid: pidOfOtherRun(states, family.clock.now()),
     requiredChanges: facts.requiredChanges ?? [],
     formerSecrets: formerSecretsOf(family.settings, regions),
     foreignStateError,

@@ -129,6 +129,11 @@ export function formatInstruction(
   return `${formatPrecondition(first)} ${rest}`
 }
 
+/** Says what to do about another run that is alive on this host. Only waiting may never end. */
+export function describeWaitForProcess(pid: number): string {
+  return `Wait for the other run, which is process ${pid} on this host. If it's suspended, continue it. If it hangs, end it and its hook.`
+}
+
 function isApplicationsMoved(
   precondition: Precondition,
 ): precondition is Named<'applications-moved'> {

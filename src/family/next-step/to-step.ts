@@ -31,6 +31,7 @@ function toCommand(action: Action, family: FamilyContext): AnyCommand | undefine
     case 'rotate admin':
       return family.command(action.type)
     case 'check':
+    case 'status':
       return family.command(action.type, { skip: action.skip })
     case 'keys sync':
       return family.command(action.type, {

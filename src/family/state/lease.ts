@@ -2,6 +2,7 @@
 
 import {
   type ProcessState,
+  pidOf,
   readProcessIdentity,
   readProcessState,
 } from '../../core/os/process-identity.js'
@@ -48,15 +49,21 @@ export function liveLease({ lease }: RegionState, now: number): StoredLease | nu
 
 /** Judges the run that has the leases of a family's states. Null if there is no sign of one. */
 export function otherRunOf(states: readonly RegionState[], now: number): OtherRun | null {
-  const live = states.flatMap((state) => liveLease(state, now) ?? [])
-  if (live.length === 0 && states.some((state) => killedLease(state, now))) return 'killed'
-  const leases = live.length > 0 ? live : abandonedLeases(states)
+  const isLive = states.some((state) => liveLease(state, now))
+  if (!isLive && states.some((state) => killedLease(state, now))) return 'killed'
+  const leases = leasesOfOtherRun(states, now)
   if (leases.length === 0) return null
   const isHere = leases.some(isHeldOnThisHost)
   // One late lease alone may be in a Region that a healthy run can't reach.
   if (leases.every((lease) => hasMissedRenewal(lease, now)))
     return isHere ? 'stalled-here' : 'silent'
   return isHere ? 'here' : 'unseen'
+}
+
+/** Returns the PID of the run that has a family's leases, or null unless this host sees it alive. */
+export function pidOfOtherRun(states: readonly RegionState[], now: number): number | null {
+  const identity = leasesOfOtherRun(states, now).find(isHeldOnThisHost)?.process
+  return identity ? pidOf(identity) : null
 }
 
 /** Tells whether a run was killed, or renews none of its leases. */
@@ -82,6 +89,11 @@ export function isLeasedByPerson(states: readonly RegionState[], now: number): b
 export function killedLease(state: RegionState, now: number): StoredLease | null {
   const lease = isUnfinished(state) ? state.lease : unlessExpired(state.lease, now)
   return lease && wasKilled(lease) ? lease : null
+}
+
+function leasesOfOtherRun(states: readonly RegionState[], now: number): StoredLease[] {
+  const live = states.flatMap((state) => liveLease(state, now) ?? [])
+  return live.length > 0 ? live : abandonedLeases(states)
 }
 
 /** Returns an unfinished change's leases if none was released. A run that pauses releases all it can. */

@@ -11,7 +11,7 @@ import {
   withoutErrors,
 } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
-import { rerunStep } from '../../core/io/io.js'
+import { type Io, rerunStep } from '../../core/io/io.js'
 import { requireClones } from '../../core/model/clones.js'
 import { activeHsms, type Cluster, requireDistinctAddresses } from '../../core/model/cluster.js'
 import { type Credential, generatePassword } from '../../core/model/password.js'
@@ -20,6 +20,7 @@ import { formatList, formatMinute } from '../../core/text/format.js'
 import type { GivenCredential, UserPasswordSource } from '../../family/context/given-passwords.js'
 import { requireAdminAllowed } from '../../family/logins/admin-login.js'
 import { adminScopeOf } from '../../family/logins/admin-scope.js'
+import { describeWaitForProcess } from '../../family/next-step/instructions.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { type Region, type RegionsByName, readableRegions } from '../../family/regions/region.js'
 import {
@@ -32,7 +33,7 @@ import type { PublishedSecret } from '../../family/secrets/published-secret.js'
 import { asksForPassphrase, type FamilySettings } from '../../family/settings/settings.js'
 import { requireHsmsLeft } from '../../family/settings/skip.js'
 import { hasPasswordFor, isUnfinished } from '../../family/state/history.js'
-import { liveLease } from '../../family/state/lease.js'
+import { liveLease, pidOfOtherRun } from '../../family/state/lease.js'
 import type { StoredState } from '../../family/state/stored-state.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { HsmFailure, type UserListing } from '../../hsm/api/hsm-client.js'
@@ -295,28 +296,37 @@ function requireNoOtherChange(draft: DraftPlan, { state }: Region): void {
   const { family, request, kind } = draft
   const lease = liveLease(state.document, family.clock.now())
   const mustFinish = isUnfinished(state.document) && rulesOf(kind).refusesUnfinished
+  const states = draft.regions.map(({ region }) => region.state.document)
+  const pid = pidOfOtherRun(states, family.clock.now())
   if (lease && !request.isInteractive && !rulesOf(kind).isEmergency) {
-    const wait = 'Wait until that run has ended.'
-    const takeOver = rerunStep(family.io, `${wait} If it was killed, take over from it`, {
-      'take-over': true,
-    })
     throw new LockstepError(
       'IN_USE',
       new Message(
         `${family.settings.name} is in use by ${lease.holder}`,
-        `If that run was killed, it blocks others until ${formatMinute(lease.until)}.`,
+        pid === null &&
+          `If that run was killed, it blocks others until ${formatMinute(lease.until)}.`,
       ),
-      mustFinish ? familyNextStep(draft) : (takeOver ?? wait),
+      mustFinish ? familyNextStep(draft) : remedyForOtherRun(family.io, pid),
     )
   }
   if (mustFinish) {
     const startOver = 'To start over with yet another password, you would have to add --take-over.'
     throw new LockstepError(
       'UNFINISHED_CHANGE',
-      new Message("the last password change isn't finished", startOver),
+      new Message("the last password change isn't finished", pid === null && startOver),
       familyNextStep(draft),
     )
   }
+}
+
+/**
+ * Says how to get a refused change past another run.
+ * @param pid that run's process, if this host sees it alive
+ */
+function remedyForOtherRun(io: Io, pid: number | null): Step | string {
+  const wait = pid === null ? 'Wait until that run has ended.' : describeWaitForProcess(pid)
+  if (pid !== null) return rerunStep(io, `${wait} Then try again`) ?? wait
+  return rerunStep(io, `${wait} If it was killed, take over from it`, { 'take-over': true }) ?? wait
 }
 
 /**
