@@ -55,7 +55,7 @@ test.each([
 
   const script =
     page === 'guide'
-      ? drillBlocks(sectionOf('Run a drill', 'docs/drills.md'))[standby.guideBlock]
+      ? blocksIn(sectionOf('Run a drill', 'docs/drills.md'), 'sh')[standby.guideBlock]
       : drillBlocks((await run('dr:runbook')).stdout)
           .filter((block) => !ON_HOST.test(block))
           .join('')
@@ -83,10 +83,7 @@ test.each([
   await runOnFleet(host, 'rotate:start --yes')
   await fleet.fault('extra-key', '--region', US, '--user', 'CU:app_crypto')
 
-  const [block] = blocksAfter(
-    'Script a cold drill',
-    sectionOf('Script a cold drill', 'docs/drills.md'),
-  )
+  const [block] = blocksIn(sectionOf('Script a cold drill', 'docs/drills.md'), 'sh')
   const script = `lockstep() { "$NODE" "$PROGRAM" "$@" || return; [ "$2" != failover ] || return ${exitCode}; }\n${block}`
   const env = { ...fleet.env, NODE: process.execPath, PROGRAM: projectPath('bin/run.js') }
   expect(await spawnProgram('bash', ['-c', script], { ...host, env }).ended).toMatchObject({

@@ -66,7 +66,10 @@ export function changeView(verb = 'Rotated'): ResultView<CommandResult | ChangeR
       const isScheduled = status.dueAt && kindOf(plan) === 'rotate' && plan.hasApplications
       return isScheduled ? [`The next rotation is due on ${formatDay(status.dueAt)}.`] : []
     },
-    firstSteps: (result) => [...stepsToStart(result), ...stepsForAddedUsers(result)],
+    firstSteps: (results) => [
+      ...results.flatMap(stepsToStart),
+      ...results.flatMap(stepsForAddedUsers),
+    ],
     problems(result) {
       if (!isChangeResult(result)) return []
       const { outcome, error, status, findings, next } = result
@@ -94,22 +97,26 @@ export function warnOfStopped({ regions }: Status): Marked[] {
     : []
 }
 
-/**
- * Returns the step that tells a person to start applications again, for a family without hooks.
- * That person has stopped them, perhaps for an earlier run. After a pause, the step leaves out the
- * Regions that have yet to change, since their applications would be in the way of a resume.
- */
+/** Returns the step to start the applications in `regionsToStartByHand`, if there are any. */
 export function stepsToStart(result: CommandResult | ChangeResult): Step[] {
+  const regions = formatList(regionsToStartByHand(result))
+  const instruction = `Start any stopped applications of ${result.family} in ${regions}`
+  return regions ? [{ instruction }] : []
+}
+
+/**
+ * Returns the Regions in which a person must start applications again, for a family without hooks.
+ * That person has stopped them, perhaps for an earlier run. After a pause, it leaves out the Regions
+ * that have yet to change, since their applications would be in the way of a resume.
+ */
+export function regionsToStartByHand(result: CommandResult | ChangeResult): string[] {
   if (!wasApplied(result)) return []
   const { plan, status, converged, error } = result
   const regions = status.regions
     .filter(({ condition, state }) => condition === 'works' && state !== 'behind')
     .flatMap(({ region }) => (error === null || converged.includes(region) ? region : []))
   const mayBeStopped = plan.kind === 'rollback' || plan.stages.flat().some(({ stops }) => stops)
-  if (plan.hooks.length > 0 || !mayBeStopped || regions.length === 0) return []
-  return [
-    { instruction: `Start any stopped applications of ${plan.family} in ${formatList(regions)}` },
-  ]
+  return plan.hooks.length === 0 && mayBeStopped ? regions : []
 }
 
 /** Returns a step for each added user whose secret a change has filled, with the date to meet. */

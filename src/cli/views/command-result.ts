@@ -41,8 +41,8 @@ export interface ResultView<Result extends CommandResult> {
   details?(result: Result): Block[]
   /** Returns what is wrong, or needs attention. */
   problems(result: Result): Marked[]
-  /** Returns what a person must do after the result's `delivery`, and before its next step. */
-  firstSteps?(result: Result): readonly Step[]
+  /** Returns what a person must do after every family's `delivery`, and before the next step. */
+  firstSteps?(results: readonly Result[]): readonly Step[]
   /** Returns the steps of all families. If there are none, the screen has the most urgent `next`. */
   nextSteps?(results: readonly Result[]): readonly Step[]
 }
@@ -83,7 +83,8 @@ export function renderResults<Result extends CommandResult>(
       result instanceof FailedResult ? [failureProblem(result)] : view.problems(result),
     ),
     renderSteps(
-      ...nonFailures.flatMap((result) => [result.delivery, ...(view.firstSteps?.(result) ?? [])]),
+      ...nonFailures.map(({ delivery }) => delivery),
+      ...(view.firstSteps?.(nonFailures) ?? []),
       ...(nextSteps.length > 0 ? nextSteps : stepsOfWorstFamily(sortByOutcome(unplanned))),
     ),
   )

@@ -1,6 +1,8 @@
 // The last screens of `dr failover` and `dr failback`.
 
 import { isDeepStrictEqual } from 'node:util'
+import { groupBy } from '../../core/collections.js'
+import type { Step } from '../../core/steps/step.js'
 import { formatDay, formatList, pluralize } from '../../core/text/format.js'
 import type { FailbackResult } from '../../dr/failback/failback.js'
 import { followUpSteps } from '../../dr/failback/follow-ups.js'
@@ -12,7 +14,7 @@ import { isAboutKeys, readinessOf } from '../../family/results/findings.js'
 import { type Block, paragraphs, problem, warnings } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
-import { stepsToStart, warnOfStopped } from './change-result.js'
+import { regionsToStartByHand, warnOfStopped } from './change-result.js'
 import { listWorkingRegions } from './check.js'
 import type { ResultView } from './command-result.js'
 import { verdictOnBatch } from './command-result.js'
@@ -58,14 +60,17 @@ export function failoverView(verbose = false): ResultView<FailoverResult> {
         ...warnings(...describeRestoredKeys(regions)),
       ]
     },
-    firstSteps: ({ needsCluster, regions, findings, changes }) => [
-      ...changes.flatMap(({ delivery }) => delivery ?? []),
-      ...(needsCluster || verbose ? regions.flatMap(({ create }) => create) : []),
-      // This note says that applications need a password which no secret gives them.
-      ...findings.flatMap(
-        ({ code, severity, remedy }) => (code === 'BEHIND' && severity === 'note' && remedy) || [],
-      ),
-      ...changes.flatMap(stepsToStart),
+    firstSteps: (failovers) => [
+      ...failovers.flatMap(({ needsCluster, regions, findings, changes }) => [
+        ...changes.flatMap(({ delivery }) => delivery ?? []),
+        ...(needsCluster || verbose ? regions.flatMap(({ create }) => create) : []),
+        // This note says that applications need a password which no secret gives them.
+        ...findings.flatMap(
+          ({ code, severity, remedy }) =>
+            (code === 'BEHIND' && severity === 'note' && remedy) || [],
+        ),
+      ]),
+      ...stepsToStartApplications(failovers.filter(({ isDryRun }) => !isDryRun)),
     ],
   }
 }
@@ -169,10 +174,36 @@ function describeRemainingKeys({ regions }: FailoverResult): string {
 function describeRestoredKeys(regions: readonly RemainingRegion[]): string[] {
   const working = regions.filter(({ works }) => works)
   if (working.length < 2) return []
+  const warm = working.find((remaining) => !wasCold(remaining))?.region
   return working.filter(wasCold).map((restored) => {
     const keys = restored.keys === null ? 'its keys' : pluralize(restored.keys, 'key')
-    return `${restored.region} has ${keys} from ${describeBackup(restored)}`
+    const origin = `${restored.region} has ${keys} from ${describeBackup(restored)}`
+    if (warm === undefined) return origin
+    // CMU can neither count keys nor copy them.
+    const task =
+      restored.keys === null
+        ? `copy any newer keys from ${warm}`
+        : `run "keys sync" with --from ${warm} --to ${restored.region}`
+    return `${origin}. Before it gets traffic, ${task}.`
   })
+}
+
+/**
+ * Returns a step for each Region whose applications a plan has told a person to stop, or to keep
+ * stopped. It names the families, since others on the same cluster may have a backup's password.
+ */
+function stepsToStartApplications(failovers: readonly FailoverResult[]): Step[] {
+  const toStart = failovers.flatMap(({ family, regions, changes }) => {
+    const byHand = changes.flatMap(regionsToStartByHand)
+    return regions
+      .filter((remaining) =>
+        wasCold(remaining) ? remaining.works : byHand.includes(remaining.region),
+      )
+      .map(({ region }) => ({ family, region }))
+  })
+  return [...groupBy(toStart, ({ region }) => region)].map(([region, group]) => ({
+    instruction: `Start any stopped applications of ${formatList(group.map(({ family }) => family))} in ${region} before it gets traffic`,
+  }))
 }
 
 function wasCold({ findings }: RemainingRegion): boolean {

@@ -1,3 +1,4 @@
+import { Flags } from '@oclif/core'
 import { ChangeCommand } from '../../cli/change-command.js'
 import { drFlags, familyArg, regionFlag } from '../../cli/flags.js'
 import { Marked } from '../../cli/render/blocks.js'
@@ -34,11 +35,13 @@ export default class DrFailover extends ChangeCommand {
     }),
     start: regionFlag({
       summary:
-        "Create two HSMs in this Region's cold cluster; with --all, if some families have nothing else left, only in theirs",
+        'Start the standby in this Region if it has no HSMs, by creating two from its backup',
       multiple: true,
       delimiter: ',',
     }),
     ...drFlags,
+    // A failover always takes over. The flag is accepted so that nobody gets an error in an outage.
+    'take-over': Flags.boolean({ hidden: true }),
   }
 
   protected override readonly ignoresMisplacedSettings = true

@@ -46,7 +46,7 @@ import {
 import { exceedsStartConsent } from './start-consent.js'
 import { chooseRegionsToStart, planStart, type StartPlan } from './start-plan.js'
 
-/** What `dr failover` was asked to do. `retry` and `takeOver` matter only for a repair. */
+/** What `dr failover` was asked to do. `retry` matters only for a repair, and `takeOver` never. */
 export interface FailoverRequest extends ChangeRequest {
   /**
    * The Regions that the operator declares lost. lockstep never calls them. If none of them belongs
