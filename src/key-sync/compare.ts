@@ -127,13 +127,27 @@ export function isExcepted(
   return except.includes(label) || except.includes(reference)
 }
 
+/** Returns the values of `--except` that name a key of this family. A sync may refuse any other. */
+export function knownExceptValues({ listings, except = [] }: KeyComparison): string[] {
+  const keys = listings.flatMap((listing) => listing.keys)
+  return except.filter((value) => keys.some((key) => isExcepted(key, [value])))
+}
+
+/** Returns the values of `--except` that name no key of any of these families. */
+export function unknownExceptValues(
+  comparisons: readonly KeyComparison[],
+  except: readonly string[] = [],
+): string[] {
+  const known = comparisons.flatMap(knownExceptValues)
+  return except.filter((value) => !known.includes(value))
+}
+
 /** Throws if a value of `--except` names no key, since a typo would bring a deleted key back. */
 export function requireExceptedExist(
   comparisons: readonly KeyComparison[],
   except: readonly string[] = [],
 ): void {
-  const keys = comparisons.flatMap(({ listings }) => listings).flatMap((listing) => listing.keys)
-  if (except.every((value) => keys.some((key) => isExcepted(key, [value])))) return
+  if (unknownExceptValues(comparisons, except).length === 0) return
   throw new LockstepError(
     'USAGE',
     'a value of --except is neither the label nor the reference of a key',

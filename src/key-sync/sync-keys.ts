@@ -47,8 +47,10 @@ import {
   gapIdOf,
   type KeyComparison,
   type KeySyncScope,
+  knownExceptValues,
   narrowToConfirmed,
   requireExceptedExist,
+  unknownExceptValues,
 } from './compare.js'
 import { KeyCopier, type KeyOutcome } from './copy-keys.js'
 
@@ -62,8 +64,9 @@ export interface KeySyncRequest extends KeySyncScope {
   /**
    * Shows the plans of all families, and returns whether to copy. It isn't called if there is
    * nothing to copy, and its answer is ignored in a dry run.
+   * @param unknownExcept the values of `--except` that name no key
    */
-  confirm(plans: readonly KeySyncResult[]): Promise<boolean>
+  confirm(plans: readonly KeySyncResult[], unknownExcept: readonly string[]): Promise<boolean>
 }
 
 /**
@@ -149,10 +152,12 @@ export async function syncKeys(
     throw nothingToCompareError(plans)
 
   const plansWithWork = plans.filter(hasWork)
-  if (plansWithWork.length > 0) requireExceptedExist(plans, request.except)
+  // A person may have deleted the excepted key by now, and can tell that from a typo.
+  if (plansWithWork.length > 0 && request.yes) requireExceptedExist(plans, request.except)
+  const unknownExcept = unknownExceptValues(plans, request.except)
   const summaries = plansWithWork.map((plan) => summarizeKeySync(plan, 'planned'))
   const isConfirmed =
-    plansWithWork.length > 0 && (await request.confirm(summaries)) && !request.dryRun
+    plansWithWork.length > 0 && (await request.confirm(summaries, unknownExcept)) && !request.dryRun
   const unconfirmedOutcome = request.dryRun ? 'planned' : 'declined'
   const results = new Map(
     plans.map((plan) => [
@@ -425,6 +430,7 @@ function stepAfterSync(
     requiredChanges,
     otherRemedy: remedy,
     omitsRotation: true,
+    except: knownExceptValues(plan),
   })
 }
 

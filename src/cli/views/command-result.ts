@@ -1,5 +1,6 @@
 // The last screen of a change, for one family or for several, and each family's notification.
 
+import { isDeepStrictEqual } from 'node:util'
 import type { Step } from '../../core/steps/step.js'
 import { stepsOfWorstFamily } from '../../family/next-step/several-families.js'
 import type { Notice } from '../../family/notify/notify.js'
@@ -43,8 +44,8 @@ export interface ResultView<Result extends CommandResult> {
   problems(result: Result): Marked[]
   /** Returns what a person must do after every family's `delivery`, and before the next step. */
   firstSteps?(results: readonly Result[]): readonly Step[]
-  /** Returns the steps of all families. If there are none, the screen has the most urgent `next`. */
-  nextSteps?(results: readonly Result[]): readonly Step[]
+  /** Returns the steps that end the screen. A family's `next` may be one of them. */
+  lastSteps?(results: readonly Result[]): readonly Step[]
 }
 
 /**
@@ -72,8 +73,6 @@ export function renderResults<Result extends CommandResult>(
     ...(result instanceof FailedResult ? [failureCell(result)] : view.cells(result)),
   ])
   const hasNews = nonFailures.some(({ outcome }) => outcome !== 'up-to-date')
-  const unplanned = results.filter(({ outcome }) => outcome !== 'planned')
-  const nextSteps = view.nextSteps?.(nonFailures) ?? []
   return paragraphs(
     new Headline(tone, text),
     hasNews &&
@@ -85,9 +84,20 @@ export function renderResults<Result extends CommandResult>(
     renderSteps(
       ...nonFailures.map(({ delivery }) => delivery),
       ...(view.firstSteps?.(nonFailures) ?? []),
-      ...(nextSteps.length > 0 ? nextSteps : stepsOfWorstFamily(sortByOutcome(unplanned))),
+      ...closingSteps(results, view.lastSteps?.(nonFailures)),
     ),
   )
+}
+
+/** Returns the steps of the worst family that has one besides `lastSteps`, and then `lastSteps`. */
+function closingSteps(results: readonly CommandResult[], lastSteps: readonly Step[] = []): Step[] {
+  const families = sortByOutcome(results)
+    .filter(({ outcome }) => outcome !== 'planned')
+    .map(({ family, next }) => ({
+      family,
+      next: lastSteps.some((step) => isDeepStrictEqual(step, next)) ? null : next,
+    }))
+  return [...stepsOfWorstFamily(families), ...lastSteps]
 }
 
 /** Tells whether a family was left alone for another run's sake, as happens on healthy nights. */

@@ -95,7 +95,7 @@ export function failbackView(verbose = false): ResultView<FailbackResult> {
         ? [...warnOfStopped(change.status), errorProblem(error, error.remedy)]
         : problemsOf(otherFindings, next, verbose)
     },
-    nextSteps: (failbacks) => followUpSteps(failbacks.flatMap(({ followUps }) => followUps)),
+    lastSteps: (failbacks) => followUpSteps(failbacks.flatMap(({ followUps }) => followUps)),
   }
 }
 

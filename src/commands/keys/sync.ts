@@ -63,7 +63,8 @@ export default class KeysSync extends ChangeCommand {
       dryRun: flags['dry-run'],
       yes: flags.yes,
       except: flags.except,
-      confirm: (plans) => this.confirm(renderKeyPlan(plans), `${keyPlanHeadline(plans)}?`),
+      confirm: (plans, unknownExcept) =>
+        this.confirm(renderKeyPlan(plans, unknownExcept), `${keyPlanHeadline(plans)}?`),
     })
     await this.finish(results, KEYS_VIEW)
     return { families: results }

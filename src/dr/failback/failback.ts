@@ -59,7 +59,7 @@ export interface FailbackResult extends RecoveryResult {
    * Every key that was missing, once for each cluster that lacked it, with what has become of it.
    */
   readonly keys: readonly SyncedKey[]
-  /** The tasks to do now, of which `next` is the first. Empty while anything is more urgent. */
+  /** The tasks to do now. `next` is the first of them, unless something else is more urgent. */
   readonly followUps: readonly FollowUp[]
 }
 
@@ -95,7 +95,7 @@ export async function failBack(
     if (!failbackPlan || !change) return notFailedOverResult(family)
     const result = concludeFailback(failbackPlan, change)
     if (result.changed && result.isOver && result.error === null)
-      return withFollowUps(result, failbackPlan, request)
+      return withFollowUps(result, failbackPlan)
     if (result.outcome !== 'planned') return result
     const { keys, findings } = await previewKeys(failbackPlan.plan, request)
     return { ...result, keys, findings: [...result.findings, ...findings] }
@@ -218,12 +218,8 @@ function concludeFailback(
 }
 
 /** Adds a family's follow-ups, and their notes. */
-function withFollowUps(
-  result: FailbackResult,
-  { plan, rejoin }: FailbackPlan,
-  { except }: FailbackRequest,
-): FailbackResult {
-  const followUps = findFollowUps(plan, rejoin, result.regions, except)
+function withFollowUps(result: FailbackResult, { plan, rejoin }: FailbackPlan): FailbackResult {
+  const followUps = findFollowUps(plan, rejoin, result.regions)
   const notes = followUps.flatMap(({ note }) => note ?? [])
   return {
     ...result,
@@ -233,8 +229,8 @@ function withFollowUps(
 }
 
 /**
- * Makes the follow-ups the next steps if every family is done. Otherwise all of them stay notes, so
- * that deleting HSMs is never a step while saving their keys is only a note.
+ * Makes the follow-ups the next steps if every family is done. Otherwise only copying keys is a
+ * step, since a person needs its whole command, and the other tasks stay notes.
  */
 function chooseNextSteps(
   results: readonly (FailbackResult | FailedResult)[],
@@ -242,8 +238,8 @@ function chooseNextSteps(
   const areAllDone = results.every(isDone)
   return results.map((result) => {
     if (result instanceof FailedResult) return result
-    if (!areAllDone) return { ...result, followUps: [] }
-    return { ...result, next: followUpSteps(result.followUps)[0] ?? null }
+    const followUps = result.followUps.filter(({ task }) => areAllDone || task === 'copy-keys')
+    return { ...result, followUps, next: result.next ?? followUpSteps(followUps)[0] ?? null }
   })
 }
 

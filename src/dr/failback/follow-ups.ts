@@ -8,7 +8,6 @@ import { formatList } from '../../core/text/format.js'
 import type { Advice } from '../../family/next-step/advice.js'
 import { toStep } from '../../family/next-step/to-step.js'
 import { type Finding, Findings } from '../../family/results/findings.js'
-import { isExcepted } from '../../key-sync/compare.js'
 import { wasContacted } from '../../rotation/model/change-context.js'
 import { regionNames } from '../../rotation/plan/stages.js'
 import type { PlannedChange } from '../../rotation/run-change.js'
@@ -31,22 +30,18 @@ export interface FollowUp {
   readonly note: Finding | null
 }
 
-/**
- * Returns the tasks that follow the end of a family's outage.
- * @param except the values of the failback's `--except`
- */
+/** Returns the tasks that follow the end of a family's outage. */
 export function findFollowUps(
   plan: PlannedChange,
   rejoin: FailbackRejoin,
   regions: readonly RecoveredRegion[],
-  except: readonly string[] = [],
 ): FollowUp[] {
   const canMoveBack = regions.some(
     ({ region, works }) => works && rejoin.returning.includes(region),
   )
   return [
     adminRotation(plan, rejoin),
-    lastKeySync(plan, rejoin, except),
+    lastKeySync(plan, rejoin),
     canMoveBack ? keyCopyWithCmu(rejoin) : null,
     ...goingCold(plan, canMoveBack),
   ].filter((followUp) => followUp !== null)
@@ -91,17 +86,13 @@ function adminRotation(
  */
 function lastKeySync(
   { family, regions, request }: PlannedChange,
-  { syncs, returning }: FailbackRejoin,
-  except: readonly string[],
+  { syncs, returning, except }: FailbackRejoin,
 ): FollowUp | null {
-  const sync = syncs.at(-1)
   const running = regionNames(regions.filter(({ clusters }) => clusters.length > 0))
   const from = running.filter((name) => !returning.includes(name))
-  if (sync === undefined || from.length === 0 || from.length === running.length) return null
-  // With several families, a value may name another family's key, which `keys sync` would refuse.
-  const ownExcept = except.filter((value) => sync.keys.some((key) => isExcepted(key, [value])))
+  if (syncs.length === 0 || from.length === 0 || from.length === running.length) return null
   const advice: Advice = {
-    action: { type: 'keys sync', from, except: ownExcept, skip: request.skip.flagValues },
+    action: { type: 'keys sync', from, except, skip: request.skip.flagValues },
     reason: 'keys-made-meanwhile',
     preconditions: ['traffic-back'],
   }

@@ -27,15 +27,16 @@ import {
   storedHistory,
   wasContacted,
 } from '../../rotation/model/change-context.js'
-import type { ChangeKind, RejoinHandler } from '../../rotation/model/change-kind.js'
+import type { ChangeKind } from '../../rotation/model/change-kind.js'
 import { failoverStepIfLost, familyNextStep } from '../../rotation/model/remedies.js'
 import { hasStages, lacksWorkingLogin } from '../../rotation/plan/stages.js'
 import { adviceAfterFailback } from './after-failback.js'
+import type { FailbackRejoin } from './rejoin.js'
 
 interface FailbackOptions extends RepairOptions {
   /** The outage that `rejoin` ends. */
   readonly outage: Outage
-  readonly rejoin: RejoinHandler
+  readonly rejoin: FailbackRejoin
   /** The action with which a step repeats this failback. */
   readonly action: FailbackAction
 }
@@ -88,7 +89,8 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
       if (!isNeededOnlyForKeys(context, listed, desiredPasswords, options)) return null
       return joinSteps(stepWithoutKeys(context, name, action), ifDown)
     },
-    chooseAdvice: adviceAfterFailback,
+    chooseAdvice: (inputs, result) =>
+      adviceAfterFailback({ ...inputs, except: rejoin.except }, result),
     // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
     rerunAfterPause: { kind: 'failback', action },
     rejoin,

@@ -28,7 +28,12 @@ import { type Outage, storedReason } from '../../family/state/document.js'
 import { endOutage, outagesSinceFailback } from '../../family/state/outages.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { type KeySyncContext, withCredentials } from '../../key-sync/clusters.js'
-import { isExcepted, type KeySyncScope, requireExceptedExist } from '../../key-sync/compare.js'
+import {
+  isExcepted,
+  type KeySyncScope,
+  knownExceptValues,
+  requireExceptedExist,
+} from '../../key-sync/compare.js'
 import {
   confirmAndSync,
   isKeySynced,
@@ -62,6 +67,8 @@ export interface FailbackKeyOptions extends Pick<KeySyncScope, 'yes' | 'except'>
 export class FailbackRejoin implements RejoinHandler {
   /** The results of the syncs so far, oldest first. */
   readonly syncs: KeySyncResult[] = []
+  /** The values of `--except` that have named a key of this family in the last comparison. */
+  except: readonly string[] = []
 
   constructor(
     private readonly outage: Outage,
@@ -190,6 +197,7 @@ export class FailbackRejoin implements RejoinHandler {
       { from: names, to: names, yes, except },
     )
     if (!all && plan.missing.length > 0) requireExceptedExist([plan], except)
+    this.except = knownExceptValues(plan)
     return plan
   }
 

@@ -29,7 +29,7 @@ export type Action =
       readonly type: 'keys sync'
       readonly from: Names
       readonly to?: Names
-      readonly except?: Names
+      readonly except?: Names | undefined
       readonly skip: Names
     }
   /** The remedy of an error or a finding, which may have no command. */

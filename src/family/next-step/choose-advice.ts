@@ -185,7 +185,7 @@ function adviceForBlocker(inputs: AdviceInputs): Advice | null {
  * since. A sync copies from all clusters of a Region, so a new cluster's own Region is the last choice.
  */
 function adviceForNewClusters(inputs: AdviceInputs): Advice | null {
-  const { newClusters = [], canSyncKeys, regions, skip } = inputs
+  const { newClusters = [], canSyncKeys, regions, except, skip } = inputs
   if (newClusters.length === 0) return null
   const names = newClusters.map(({ clusterId }) => clusterId)
   const to = [...new Set(newClusters.map(({ region }) => region))]
@@ -195,7 +195,7 @@ function adviceForNewClusters(inputs: AdviceInputs): Advice | null {
   const earlier = candidates.find(({ region }) => !to.includes(region)) ?? candidates[0]
   if (earlier && canSyncKeys) {
     return {
-      action: { type: 'keys sync', from: [earlier.region], to, skip: skip.flagValues },
+      action: { type: 'keys sync', from: [earlier.region], to, except, skip: skip.flagValues },
       reason: { type: 'new-clusters', names },
     }
   }
@@ -287,13 +287,13 @@ function adviseUpdatingAdmins({ requiredChanges }: AdviceInputs): Advice {
   }
 }
 
-function adviseKeySync({ status, requiredChanges, skip }: AdviceInputs): Advice {
+function adviseKeySync({ status, requiredChanges, except, skip }: AdviceInputs): Advice {
   const working = regionsWhere(status, (condition) => condition === 'works')
   const sources = requiredChanges.flatMap((change) =>
     change.needs === 'keys' ? (change.from ?? working) : [],
   )
   return {
-    action: { type: 'keys sync', from: [...new Set(sources)], skip: skip.flagValues },
+    action: { type: 'keys sync', from: [...new Set(sources)], except, skip: skip.flagValues },
     reason: 'keys-missing',
   }
 }

@@ -42,6 +42,8 @@ export interface RunFacts {
   readonly newClusters?: readonly Pick<Cluster, 'region' | 'clusterId'>[]
   /** Whether the change's utility can copy keys to `newClusters`. */
   readonly canSyncKeys?: boolean
+  /** The values of `--except` that any advised `keys sync` must repeat. */
+  readonly except?: readonly string[]
   /** Set if the screen is about something else, so that a rotation isn't worth a step. */
   readonly omitsRotation?: boolean
   /** Set if the command was a failover. */
