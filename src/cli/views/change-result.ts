@@ -14,7 +14,7 @@ import type { UnfinishedChangeKind } from '../../family/state/document.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { formatTargetCount } from '../../hsm/api/target.js'
 import { type ChangeResult, isChangeResult, type PlanSummary } from '../../rotation/model/change.js'
-import { type Marked, problem, Table } from '../render/blocks.js'
+import { type Marked, problem, Table, warnings } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
 import type { ResultView } from './command-result.js'
@@ -22,7 +22,13 @@ import { verdictOnBatch } from './command-result.js'
 import { errorProblem } from './errors.js'
 import { problemsOf } from './findings.js'
 import { describeAddedUser } from './plan-notes.js'
-import { CHANGE_NAMES, DELIBERATE_PAUSES, passwordCell, problemsOfStatus } from './status.js'
+import {
+  CHANGE_NAMES,
+  DELIBERATE_PAUSES,
+  passwordCell,
+  problemsOfStatus,
+  ROTATIONS_WAIT,
+} from './status.js'
 
 /** How the verdict begins for each kind of change that has ended. */
 const VERBS: Record<UnfinishedChangeKind, string> = {
@@ -75,11 +81,17 @@ export function changeView(verb = 'Rotated'): ResultView<CommandResult | ChangeR
       const { outcome, error, status, findings, next } = result
       if (error) return isDeliberate(error) ? [] : [errorProblem(error, error.remedy)]
       if (outcome === 'blocked') return warnOfStopped(status)
-      if (!result.changed) return []
+      if (!wasApplied(result)) return []
+      const holdsJobs = status.dueAt !== null && kindOf(result.plan) === 'rollback'
       const behindWarnings = status.regions.flatMap(({ region, state }) =>
         state === 'behind' ? problem('warning', `Logins in ${region} may fail until a repair`) : [],
       )
-      return [...problemsOf(findings, next), ...behindWarnings, ...problemsOfStatus(status)]
+      return [
+        ...problemsOf(findings, next),
+        ...behindWarnings,
+        ...problemsOfStatus(status),
+        ...warnings(holdsJobs && ROTATIONS_WAIT),
+      ]
     },
   }
 }

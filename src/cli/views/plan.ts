@@ -34,6 +34,7 @@ import {
 /** What a plan says about a Region's applications. */
 const DOWNTIMES = {
   none: 'none',
+  'if-refused': 'none if logins work',
   restart: 'restart afterward',
   'by-hook': 'stop, then restart',
   'maybe-by-hook': 'stop if needed',
@@ -113,7 +114,14 @@ function batchRows(plan: PlanSummary): Row[] {
   const { family, stages, returning, blocker } = plan
   if (blocker) return [[family, '-', paint('failed', `nothing: ${blocker.text.headline}`)]]
   if (stages.length === 0)
-    return [[family, returning.join(', ') || '-', describePlanAction(plan), 'none']]
+    return [
+      [
+        family,
+        returning.join(', ') || '-',
+        describePlanAction(plan),
+        DOWNTIMES[leastDowntime(plan)],
+      ],
+    ]
   const action =
     plan.kind === 'rotate' ? `rotate ${summarizeUsers(plan.users)}` : describePlanAction(plan)
   const downtimes = groupBy(stages.flat(), (change) => downtimeOf(change, plan))
@@ -149,7 +157,14 @@ function downtimeOf(change: StageRegion, plan: PlanSummary): keyof typeof DOWNTI
   if (awaitsHook) return 'restart'
   if (stops && clusters.length > 0) return isUnsure ? 'maybe-by-hand' : 'by-hand'
   const restarts = restartsAll || publishes.length > 0
-  return restarts && hooks.includes('after-change') ? 'restart' : 'none'
+  return restarts && hooks.includes('after-change')
+    ? 'restart'
+    : leastDowntime(plan, clusters.length > 0)
+}
+
+/** Returns the downtime where a plan expects none. A failed login can still lead to `before-change`. */
+function leastDowntime({ hooks, maySet }: PlanSummary, hasHsms = true): keyof typeof DOWNTIMES {
+  return hasHsms && maySet && hooks.includes('before-change') ? 'if-refused' : 'none'
 }
 
 /**

@@ -43,6 +43,9 @@ const RUN_PHRASES: Record<OtherRun, string> = {
   killed: 'was killed',
 }
 
+/** What screens say after a rollback, which jobs must not undo. */
+export const ROTATIONS_WAIT = 'Scheduled rotations wait until you start one yourself'
+
 /** The error codes of a pause that a person has asked for. */
 export const DELIBERATE_PAUSES: readonly string[] = [
   'INTERRUPTED',
@@ -171,10 +174,7 @@ export function findWorstProblem(status: Status): Verdict | null {
   const clusters = regions.flatMap((region) => region.clusters)
   if (clusters.some(({ joined }) => joined.length > 0))
     return warning(`${family} has new HSMs that lockstep hasn't verified`)
-  if (wasRolledBack(status))
-    return warning(
-      `${family} was rolled back. Scheduled rotations wait until you start one yourself.`,
-    )
+  if (wasRolledBack(status)) return warning(`${family} was rolled back. ${ROTATIONS_WAIT}.`)
   return status.isOverdue ? warning(`The rotation of ${family} is overdue`) : null
 }
 
