@@ -137,10 +137,14 @@ function adviceForUnreachableRegion(inputs: AdviceInputs): Advice | null {
  * seem lost, this host may merely lack a route to a healthy standby, which is better than a backup.
  */
 function failoverFrom(
-  { family, status }: AdviceInputs,
+  { family, status, skip }: AdviceInputs,
   lost: readonly RegionName[],
 ): FailoverAction {
-  const action: FailoverAction = { type: 'dr failover', lost }
+  // A failover refuses to skip an HSM of a lost Region.
+  const skippedHsms = status.regions
+    .flatMap(({ region, clusters }) => (lost.includes(region) ? [] : clusters))
+    .flatMap(({ hsms }) => hsms.filter((hsmId) => skip.hsms.includes(hsmId)))
+  const action: FailoverAction = { type: 'dr failover', lost, skip: skippedHsms }
   const [only] = lost.length === 1 ? lost : []
   if (only === undefined || !isColdOutside(status, lost)) return action
   const cold = findColdRegionToStart(family.settings, only)

@@ -47,6 +47,7 @@ class WidenableFailover extends FailoverCommand {
     family: FamilyContext,
     readonly flagsForAll: FlagValues,
     startsLastRegion: boolean,
+    readonly skip: readonly string[] = [],
   ) {
     const lost = ownRegions(family, flagsForAll['lost'])
     super({ ...flagsForAll, all: false, lost }, [family.settings.name], startsLastRegion)
@@ -59,7 +60,7 @@ export function failoverCommand(family: FamilyContext, action: FailoverAction): 
   const { lost, start, skip, onlyThisFamily, startsLastRegion = false } = action
   const { flags } = family.command('dr failover', { lost, start, skip })
   return flags['all'] && !onlyThisFamily
-    ? new WidenableFailover(family, flags, startsLastRegion)
+    ? new WidenableFailover(family, flags, startsLastRegion, skip)
     : new FailoverCommand({ ...flags, all: false }, [family.settings.name], startsLastRegion)
 }
 
@@ -82,8 +83,8 @@ export function widenFailovers<Result extends ResultWithSteps>(
 
   const isPartialLoss = families.flatMap(suggestedAsLost).some((name) => answering.includes(name))
   if (isPartialLoss || haveLostDifferentRegions(families, suggestedAsLost)) return [...results]
-  const allStarts = [...new Set(results.flatMap(widenableIn).flatMap(({ start }) => start))]
-  return results.map((result) => widenResult(result, allStarts))
+  const failovers = results.flatMap(widenableIn)
+  return results.map((result) => widenResult(result, failovers))
 }
 
 /**
@@ -112,33 +113,39 @@ function widenableIn(result: FamilyStep | undefined): WidenableFailover[] {
 
 function widenResult<Result extends ResultWithSteps>(
   result: Result,
-  allStarts: readonly RegionName[],
+  failovers: readonly WidenableFailover[],
 ): Result {
-  const next = result.next && widenStep(result.next, allStarts)
+  const next = result.next && widenStep(result.next, failovers)
   if (result instanceof FailedResult)
     return new FailedResult(result.family, result.error.withRemedy(next)) as typeof result
   const findings = result.findings?.map((finding) => ({
     ...finding,
-    remedy: finding.remedy && widenStep(finding.remedy, allStarts),
+    remedy: finding.remedy && widenStep(finding.remedy, failovers),
   }))
   return { ...result, next, ...(findings && { findings }) }
 }
 
-function widenStep(step: Step, allStarts: readonly RegionName[]): Step {
+function widenStep(step: Step, failovers: readonly WidenableFailover[]): Step {
   const { instruction, command, alternative } = step
   const widened = {
     ...step,
-    ...(alternative && { alternative: widenStep(alternative, allStarts) }),
+    ...(alternative && { alternative: widenStep(alternative, failovers) }),
   }
   if (!(command instanceof WidenableFailover)) return widened
-  const start = command.start.length > 0 ? allStarts : []
+  const start = command.start.length > 0 ? [...new Set(failovers.flatMap((one) => one.start))] : []
+  // Each family knows only its own part of `--skip`.
+  const skip = [...new Set(failovers.flatMap((one) => one.skip))]
   const added = formatList(start.filter((region) => !command.start.includes(region)))
   return {
     ...widened,
     instruction: added
       ? instruction.replace(/:$/, `. For other families, this also starts ${added}:`)
       : instruction,
-    command: new FailoverCommand({ ...command.flagsForAll, start }, [], command.startsLastRegion),
+    command: new FailoverCommand(
+      { ...command.flagsForAll, start, skip },
+      [],
+      command.startsLastRegion,
+    ),
   }
 }
 
