@@ -378,6 +378,7 @@ export class Checker {
     if (!this.#isUntouched(region, run) || !this.hasKeys) return
     const hsms = this.world.hsms
       .in(region)
+      .filter(({ state }) => state === 'ACTIVE')
       .filter((hsm) => this.world.settings.alternate || this.coldStarts.creatorOf(hsm) === run)
     for (const { user } of this.world.published(region)) {
       const keyless = hsms.find(({ clusterId }) => !this.world.hsms.hasKey(user.name, clusterId))

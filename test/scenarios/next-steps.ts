@@ -8,7 +8,7 @@ import { hasAllCredentials, includesCredential } from '../../src/family/secrets/
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { again, stepText, textOf } from '../assertions/screens.js'
 import type { Claims, CommandLine } from './commands.js'
-import { hsmsWithHiddenRefusal } from './hidden-refusals.js'
+import { hiddenRefusals, hsmsWithHiddenRefusal } from './hidden-refusals.js'
 import { actAsKeyOwner } from './key-owners.js'
 import { currentCredentials, hasFailedToShare, isRefusalHidden, runOnce } from './recovery.js'
 import type { Scenario } from './scenario.js'
@@ -73,6 +73,7 @@ export async function followNextSteps(scenario: Scenario): Promise<void> {
     stepsTaken += 1
     screen = { next: nextStepOf(await takeStep(scenario, step)), after: step.line }
     if (isStuckOnHiddenOwner(scenario)) return
+    mendHiddenOwnerAfterSync(scenario)
   }
 }
 
@@ -298,6 +299,20 @@ function isStuckOnHiddenOwner(scenario: Scenario): boolean {
   const run = scenario.runs.at(-1)
   if (run?.command !== 'failback' || !hasFailedToShare(scenario)) return false
   return hsmsWithHiddenRefusal(scenario.world, run.process.pid).length > 0
+}
+
+/**
+ * Exception "hidden-owner": no step gets a sync past such an HSM either. A person gives it the owner's
+ * password, and the steps must then still make the family ready.
+ */
+function mendHiddenOwnerAfterSync(scenario: Scenario): void {
+  const { world, runs, log } = scenario
+  const run = runs.at(-1)
+  if (run?.command !== 'sync' || !hasFailedToShare(scenario)) return
+  for (const { hsmId, user, password } of hiddenRefusals(world, run.process.pid)) {
+    log.add(`a person sets the password of ${user} on ${hsmId}`)
+    world.hsms.setPassword(user, password, hsmId)
+  }
 }
 
 /**

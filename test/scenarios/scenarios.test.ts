@@ -32,7 +32,7 @@ test('the checker credits both of two failovers that write the same outage', asy
 })
 
 test.each([
-  1200281, 1300651, 1301934, 1400281, 2100351, 2300683,
+  1200281, 1300651, 1301934, 1400281, 2100351, 2201832, 2300683, 2700134,
 ])('scenario %i, which once failed, keeps the promises', async (seed) => {
   expect((await playScenario(seed)).violation).toBeNull()
 })
