@@ -1,11 +1,14 @@
 // The random scenarios have one family each. These tests follow the advice for several.
 
 import { describe, expect, test } from '@jest/globals'
+import { checkFamilies } from '../../src/check/check-family.js'
 import { LockstepError } from '../../src/core/errors/errors.js'
 import { failOver } from '../../src/dr/failover/failover.js'
 import { readStatusReport } from '../../src/status/status-report.js'
+import { commandsIn } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
-import { AP, C, EU, FIRST_PASSWORD, US } from '../world/layout.js'
+import { A, AP, C, EU, FIRST_PASSWORD, US } from '../world/layout.js'
+import { manyFamilies } from '../world/many-families.js'
 import { advisedIn, operateFleet, type Standbys } from './fleet-operator.js'
 
 const FLEETS = {
@@ -260,5 +263,48 @@ test("a failover doesn't advise starting a Region that it calls lost", async () 
   world.setLost(AP)
   expect(advisedIn(await enter(`${FAIL_OVER} --start ${AP}`))).toEqual([
     `${FAIL_OVER} --lost ${AP}`,
+  ])
+})
+
+test.each([
+  'works',
+  'refuses',
+])("check doesn't fail over a family that %s in the Region whose other cluster is dead", async (login) => {
+  const { world, follow, isFailedOver } = await operateFleet(FLEETS.cold, 'own')
+  if (login === 'refuses') world.hsms.setPassword('b', FIRST_PASSWORD, C)
+  world.hsms.setReachable(A, false)
+  await follow('check', 'dr failover')
+  expect(['a', 'b'].filter(isFailedOver)).toEqual(['a'])
+  expect(world.hsms.in(AP)).toHaveLength(2)
+})
+
+test("check still fails over all families if no family's HSMs answer", async () => {
+  const { world, enter } = await operateFleet({ ...FLEETS.cold, alone: [] }, 'own')
+  world.hsms.setReachable(US, false)
+  expect(advisedIn(await enter('check'))).toEqual([`${FAIL_OVER} --start ${AP}`])
+})
+
+test("an advised failover keeps --skip, except for the lost Region's HSMs", async () => {
+  const clusters = [US, EU, EU].map((region) => ({ region, hsms: 2 }))
+  const { world, run, open } = manyFamilies({ a: [0, 1], b: [0, 2] }, { clusters })
+  await run()
+  const [inLost = '', inStandby = ''] = [US, EU].map((region) => world.hsms.in(region)[0]?.hsmId)
+  world.hsms.setReachable(US, false)
+  const checks = await world.run(async (family) =>
+    checkFamilies(
+      await open(family, ['a', 'b'], skipping(inLost, inStandby), { isWholeFile: true }),
+    ),
+  )
+  const failover = `lockstep ${FAIL_OVER} --skip ${inStandby}`
+  expect(checks.flatMap(({ next }) => commandsIn(next))).toEqual([failover, failover])
+})
+
+test('one step starts the applications of a cold Region, after every password is delivered', async () => {
+  const { enter } = await operateFleet({ ...FLEETS.cold, unstarted: ['warm', 'cold'] })
+  const screen = await enter(`${FAIL_OVER} --start ${AP}`)
+  expect(screen.match(/password get \w+|start any stopped .*/g)).toEqual([
+    'password get a',
+    'password get b',
+    `start any stopped applications of a and b in ${AP} before it gets traffic`,
   ])
 })

@@ -64,9 +64,9 @@ describe('keys sync', () => {
     expect(world.state(EU)?.revision).toBe(revision)
   })
 
-  test('leaves out the keys of --except, and copies none if that names no key', async () => {
+  test('leaves out the keys of --except, and with --yes copies none if that names no key', async () => {
     const world = await withNewKeys()
-    expect((await errorOf(sync(world, { except: ['piar'] }))).code).toBe('USAGE')
+    expect((await errorOf(sync(world, { except: ['piar'], yes: true }))).code).toBe('USAGE')
     expect((await sync(world, { except: ['pair'] })).outcome).toBe('partial')
     expect(labelsByRegion(world)).toEqual([LABELS, ['aes'], ['aes']])
   })
@@ -544,4 +544,25 @@ test("the verdict doesn't count a family that has no clone to compare", async ()
     syncKeys(await open(family, ['a', 'b']), request),
   )
   expect(textOf(renderResults(results, KEYS_VIEW))).toContain('Synced the keys of 1 family')
+})
+
+test("a sync's step repeats the values of --except that name a key", async () => {
+  const world = await withNewKeys(EU, TWO_REGIONS)
+  const { next } = await sync(world, { except: ['aes', 'deleted'] })
+  expect(commandsIn(next)).toEqual([`lockstep keys sync payments --from ${EU} --except aes`])
+})
+
+test.each([
+  ['deleted', /! --except "deleted" names no key.*$/, LABELS],
+  ['pair', /add --except with its label.$/, ['aes']],
+])('without --yes, the plan for --except %s ends with %s', async (value, ending, labels) => {
+  const world = await withNewKeys()
+  await sync(world, {
+    except: [value],
+    async confirm(plans, unknownExcept) {
+      expect(textOf(renderKeyPlan(plans, unknownExcept))).toMatch(ending)
+      return true
+    },
+  })
+  expect(world.hsms.labelsIn(EU)).toEqual(labels)
 })

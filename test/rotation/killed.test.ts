@@ -74,17 +74,50 @@ test.each([
   ["the command's own process", 1, 'unseen', 'IN_USE', readProcessIdentity()],
 ])('the run of %s, %d minutes after its last renewal, is %s, and a job gets %s', async (_, minutes, otherRun, code, identity) => {
   const world = await worldWithKilledJob()
-  for (const region of world.settings.regions) {
-    const state = world.state(region)
-    world.cloud.write(
-      region,
-      STATE,
-      JSON.stringify({ ...state, lease: { ...state?.lease, process: identity } }),
-    )
-  }
+  giveLeasesTo(world, identity)
   await world.time.pass(minutes * MINUTE)
   expect((await world.run(readStatus)).otherRun).toBe(otherRun)
   expect((await errorOf(startJob(world).result())).code).toBe(code)
+})
+
+test.each([
+  [1, 'is running here, and'],
+  [12, 'is running here but seems stuck'],
+  [60, 'is running here but seems stuck'],
+])('%d minutes after its last renewal, no step takes over from a living process', async (minutes, verdict) => {
+  const world = await worldWithKilledJob()
+  giveLeasesTo(world, identityOfParent())
+  await world.time.pass(minutes * MINUTE)
+  const status = await world.run(readStatus)
+  expect(textOf(renderStatus([status]))).toContain(verdict)
+  const { remedy } = await errorOf(world.change('rotate'))
+  for (const step of [status.next, (await world.run(checkFamily)).next, remedy]) {
+    expect(stepText(step)).toMatch(new RegExp(`process ${process.ppid} .*suspended.*its hook`))
+    expect(commandsIn(step)).toEqual(['lockstep status payments'])
+  }
+})
+
+test('a refused repair offers no takeover of a living process, but the flag still works', async () => {
+  const world = await worldWithKilledJob()
+  giveLeasesTo(world, identityOfParent())
+  const { code, remedy } = await errorOf(world.change('repair'))
+  expect(code).toBe('IN_USE')
+  expect(stepText(remedy)).toContain('end it and its hook')
+  expect(stepText(remedy)).not.toMatch(/take.over/)
+  await world.change('repair', { takeOver: true })
+  expect(world.applicationsWork(US)).toBe(true)
+})
+
+test('a living process holds up the advice to fail back, but not a failover', async () => {
+  const world = await worldWithKilledJob()
+  giveLeasesTo(world, identityOfParent())
+  world.setLost(US)
+  const advised = async () => commandsIn((await world.run(readStatus)).next)
+  expect(await advised()).toEqual([`lockstep dr failover payments --lost ${US}`])
+  await world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+  expect(world.state(EU)?.outages).toHaveLength(1)
+  world.setLost(US, false)
+  expect(await advised()).toEqual(['lockstep status payments'])
 })
 
 test('a check needs attention for the stopped Region, and logs in only in the others', async () => {
@@ -137,6 +170,14 @@ async function worldWithKilledJob(): Promise<World> {
   world.calls.at({ name: 'setPassword', region: US }, 'kill-late')
   await startJob(world).stopped()
   return world
+}
+
+function giveLeasesTo(world: World, identity: string | undefined): void {
+  for (const region of world.settings.regions) {
+    const state = world.state(region)
+    const lease = { ...state?.lease, process: identity }
+    world.cloud.write(region, STATE, JSON.stringify({ ...state, lease }))
+  }
 }
 
 /** Returns the identity of a process of this host that outlives the test. */

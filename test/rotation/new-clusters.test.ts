@@ -127,7 +127,8 @@ test.each([
   list(world, [A, B, C])
   await world.change('repair', { dryRun: true })
   const screen = textOf(renderPlans(world.plans.slice(-1)))
-  expect(screen).toMatch(new RegExp(`${US} .* ${downtime}\n.* ${EU} .* none\n`))
+  const elsewhere = hooks === true ? 'none if logins work' : 'none'
+  expect(screen).toMatch(new RegExp(`${US} .* ${downtime}\n.* ${EU} .* ${elsewhere}\n`))
   const { plan } = await world.change('repair', { skip: skipping(EU) })
   expect(plan?.risk).toBeNull()
 })

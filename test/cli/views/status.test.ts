@@ -16,7 +16,7 @@ const DAY = 24 * 60 * MINUTE
 const LAYOUT = { ...TWO_REGIONS, hooks: true }
 
 describe("another host's run", () => {
-  test('is probably killed once it has missed a renewal, which leaves the step as it is', async () => {
+  test('counts as killed or cut off once it has missed a renewal, which leaves the step as it is', async () => {
     const world = await rotatedWorld(LAYOUT)
     await world.time.pass(DAY)
     world.calls.at({ name: 'setPassword' }, 'kill-before')
@@ -25,10 +25,10 @@ describe("another host's run", () => {
     const { next } = await world.run(readStatus)
     expectScreen('status-in-use.txt', await screenOf(world))
     await world.time.pass(2 * MINUTE)
-    expectScreen('status-probably-killed.txt', await screenOf(world))
+    expectScreen('status-missed-renewal.txt', await screenOf(world))
     expect((await world.run(readStatus)).next).toEqual(next)
     await world.time.pass(DAY)
-    expect(await screenOf(world)).toContain('was probably killed')
+    expect(await screenOf(world)).toContain('was killed or cut off from AWS')
     expect(await screenOf(world)).not.toMatch(/In use|run's log/)
   })
 

@@ -89,6 +89,17 @@ describe('screens', () => {
     )
   })
 
+  test.each([
+    ['rollback', 86_400_000, true],
+    ['rollback', undefined, false],
+    ['rotate', 86_400_000, false],
+  ] as const)('after %s with every %s, the result says that jobs wait: %s', async (name, everyMs, isSaid) => {
+    const world = new World({ settings: { everyMs } })
+    await world.change('rotate')
+    const screen = textOf(renderResults([await world.change(name)], changeView()))
+    expect(screen.includes('Scheduled rotations wait')).toBe(isSaid)
+  })
+
   test("a plan with blockers names each Region's", async () => {
     const world = new World()
     world.setLost(EU)

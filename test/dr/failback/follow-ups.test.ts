@@ -89,6 +89,17 @@ test("the last sync leaves out the family's keys that the failback has left out"
   world.hsms.makeKey(B, 'destroyed')
   const result = await failBack(world, { all: true, except: ['destroyed', 'of-another-family'] })
   expect(tasksOf(result)).toEqual([`${LAST_SYNC} --except destroyed`])
+  expectScreen('failback-except.txt', renderResults([result], failbackView()))
+})
+
+test('if a key appears during a failback, both of its syncs leave the retired key out', async () => {
+  const world = await withStartedStandby({ secondAdmin: false })
+  for (const label of ['retired', 'new']) world.hsms.makeKey(B, label)
+  world.calls.at({ name: 'replicateKey' }, () => world.hsms.makeKey(B, 'late'))
+  const result = await failBack(world, { except: ['retired'] })
+  const sync = expect.stringMatching(/keys sync .* --except retired$/)
+  expect(commandsIn(renderResults([result], failbackView()))).toEqual([sync, sync])
+  expect(world.hsms.labelsIn(US)).toEqual(['new'])
 })
 
 test('a failback names neither rotate admin nor going cold while another Region is still lost', async () => {
@@ -101,14 +112,16 @@ test('a failback names neither rotate admin nor going cold while another Region 
 })
 
 test.each([
-  true,
-  false,
-])('going cold is no step while a rotation is unfinished (keys: %s)', async (keys) => {
+  ['cloudhsm-cli', true, /rotate resume.*And: .*lockstep keys sync/s],
+  ['cmu', true, /rotate resume.*And: .*Copy keys with CMU/s],
+  ['cloudhsm-cli', false, /rotate resume(?!.*And:)/s],
+] as const)('only copying keys follows an unfinished rotation (%s, keys: %s)', async (utility, keys, steps) => {
   const clusters = [...(COLD_STANDBY.clusters ?? []), { region: AP, hsms: 2 }]
-  const world = await rotatedWorld({ ...COLD_STANDBY, clusters })
+  const world = await rotatedWorld({ ...COLD_STANDBY, clusters, utility })
   await world.change('rotate', { pauseBefore: AP })
   await failOverFromSource(world, { start: [EU] })
   const screen = textOf(renderResults([await failBack(world, { keys })], failbackView()))
+  expect(screen).toMatch(steps)
   expect(screen).toContain('AWS charges')
   expect(screen).not.toContain('Go cold again')
 })

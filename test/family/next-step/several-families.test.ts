@@ -1,0 +1,191 @@
+// Each situation is made in a world of its own, and the results of several are rendered together.
+
+import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../../src/check/check-family.js'
+import { renderCheck } from '../../../src/cli/views/check.js'
+import { renderStatus } from '../../../src/cli/views/status.js'
+import { getOrCreate } from '../../../src/core/collections.js'
+import { stepsOfWorstFamily } from '../../../src/family/next-step/several-families.js'
+import { readStatus } from '../../../src/status/status-report.js'
+import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
+import { AP, C, EU, FIRST_PASSWORD, US, USER } from '../../world/layout.js'
+import { failOverOne } from '../../world/recovery.js'
+import { rotatedWorld, type World } from '../../world/world.js'
+
+const DAY_MS = 86_400_000
+const WARM = [{ region: EU, hsms: 1 }]
+const COLD = [{ region: AP, hsms: 0 }]
+
+/** A family's standbys, and then what happens to it. */
+type Situation = [typeof WARM, ...((world: World) => unknown)[]]
+
+const CAN_WAIT = {
+  overdue: [WARM, (world) => world.time.pass(100 * DAY_MS)],
+  'paused on purpose': [WARM, (world) => world.change('rotate', { pauseBefore: EU })],
+  'in a drill': [WARM, failOver],
+  'failed over': [WARM, lose, failOver],
+  'lost, without a standby': [[], lose],
+  'without a route to the standby': [WARM, (world) => world.hsms.setReachable(EU, false)],
+} satisfies Record<string, Situation>
+
+const URGENT = {
+  refused: [WARM, refuse],
+  'stopped by a hook': [WARM, failHook],
+  'stopped by a kill': [WARM, kill],
+  'lost, with a warm standby': [WARM, lose],
+  'lost, with a cold standby': [COLD, lose],
+  'failed over without a start': [COLD, lose, failOver],
+  'failed over, and refused': [WARM, lose, failOver, refuse],
+  'in a drill without a start': [COLD, failOver],
+  'in a drill, and refused': [WARM, failOver, refuse],
+} satisfies Record<string, Situation>
+
+const SITUATIONS = {
+  ...CAN_WAIT,
+  ...URGENT,
+  healthy: [WARM],
+  'with a half-started spare': [[...WARM, ...COLD], lose, failOver, addSpareHsm],
+} satisfies Record<string, Situation>
+
+type Name = keyof typeof SITUATIONS
+
+const NAMES = Object.keys({ ...CAN_WAIT, ...URGENT }) as Name[]
+const PAIRS = NAMES.flatMap((a) => NAMES.flatMap((b) => (a === b ? [] : [[a, b]]))).filter((pair) =>
+  pair.some((name) => name in URGENT),
+)
+
+const reports = new Map<string, ReturnType<typeof play>>()
+
+describe.each(['status', 'check'] as const)('%s', (command) => {
+  async function screenOf(...names: Name[]) {
+    const results = await reportsOn(...names)
+    return command === 'status'
+      ? renderStatus(results.map(({ status }) => status))
+      : renderCheck({ checkedAt: '', families: results.map(({ check }) => check) })
+  }
+
+  test("hides an urgent family's step only if two failovers are both a failback's alternative", async () => {
+    const hiding: Name[][] = []
+    for (const pair of PAIRS) {
+      const shown = commandsIn(await screenOf(...pair))
+      const needed = (await reportsOn(...pair))
+        .filter(({ name }) => name in URGENT)
+        .map((report) => commandsIn(report[command].next).find((line) => !/failback/.test(line)))
+      const isShown = (line = 'no step') =>
+        shown.includes(line) || shown.includes(line.replace(/resume \w$/, 'resume --all'))
+      if (!needed.every(isShown)) hiding.push(pair)
+    }
+    expect(PAIRS).toHaveLength(180)
+    expect(hiding).toEqual([
+      ['in a drill without a start', 'in a drill, and refused'],
+      ['in a drill, and refused', 'in a drill without a start'],
+    ])
+  })
+
+  test('advises no new rotation beside an urgent family, and no failback beside a failover', async () => {
+    for (const pair of PAIRS) {
+      const steps = textOf(await screenOf(...pair)).replace(/^Or:.*\n .*/gm, '')
+      expect(steps).not.toContain('lockstep rotate start')
+      if (steps.includes('lockstep dr failover'))
+        expect(steps).not.toContain('lockstep dr failback')
+    }
+  })
+
+  test('lists the steps by urgency, in whichever order the families are', async () => {
+    const names: Name[] = [
+      'lost, with a cold standby',
+      'lost, with a warm standby',
+      'stopped by a hook',
+      'refused',
+      'with a half-started spare',
+    ]
+    async function orderOf(families: Name[]) {
+      const named = commandsIn(await screenOf(...families)).map((line) => line.match(/ ([a-e])\b/))
+      return [...new Set(named.map((match) => match?.[1]))].join('')
+    }
+    expect(await orderOf(names)).toBe('abcde')
+    expect(await orderOf(names.toReversed())).toBe('edcba')
+  })
+
+  test('resumes all only while no family is failed over', async () => {
+    const stopped: Name[] = ['stopped by a hook', 'stopped by a hook']
+    expect(commandsIn(await screenOf(...stopped))).toEqual(['lockstep rotate resume --all'])
+    expect(commandsIn(await screenOf(...stopped, 'failed over'))).toEqual([
+      'lockstep rotate resume b',
+      'lockstep rotate resume a',
+      'lockstep rotate rollback b',
+    ])
+  })
+
+  test('has one step if no family is urgent, and none if all are healthy', async () => {
+    expect(commandsIn(await screenOf('overdue', 'overdue', 'healthy'))).toEqual([
+      'lockstep rotate start b',
+    ])
+    expect(textOf(await screenOf('healthy', 'healthy'))).not.toContain('Next:')
+  })
+
+  test('gives steps of one kind one instruction, and one alternative', async () => {
+    const names: Name[] = ['refused', 'stopped by a hook', 'refused', 'lost, with a warm standby']
+    expectScreen(`${command}-urgent-families.txt`, await screenOf(...names))
+  })
+})
+
+test.each<[Name, Name, string]>([
+  ['stopped by a hook', 'lost, with a warm standby', `dr failover b --lost ${US}`],
+  ['lost, with a warm standby', 'failed over', `dr failover a --lost ${US}`],
+  ['stopped by a hook', 'overdue', 'rotate resume a'],
+])('after a change, a family that is %s and a worse one that is %s get only "%s"', async (a, b, line) => {
+  const steps = stepsOfWorstFamily((await reportsOn(a, b)).map(({ status }) => status))
+  expect(steps.map((step) => commandsIn(step)[0])).toEqual([`lockstep ${line}`])
+})
+
+/** Returns the status and the check of a family for each situation. They're named a, b and so on. */
+async function reportsOn(...names: Name[]) {
+  const results = []
+  for (const [index, name] of names.entries()) {
+    const family = 'abcde'.charAt(index)
+    results.push(await getOrCreate(reports, `${family} ${name}`, () => play(family, name)))
+  }
+  return results
+}
+
+async function play(family: string, name: Name) {
+  const [standbys, ...events]: Situation = SITUATIONS[name]
+  const world = await rotatedWorld({
+    hooks: true,
+    clusters: [{ region: US, hsms: 1 }, ...standbys],
+    keys: [{ label: 'signing', owner: USER }],
+    settings: { name: family, everyMs: 90 * DAY_MS },
+  })
+  for (const event of events) await event(world)
+  // The check comes first, since `status` knows of a refusal only once that is recorded.
+  const check = await world.run(checkFamily, { isWholeFile: true })
+  return { name, check, status: await world.run(readStatus, { isWholeFile: true }) }
+}
+
+function lose(world: World): void {
+  world.setLost(US)
+}
+
+function failOver(world: World) {
+  return world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+}
+
+function refuse(world: World): void {
+  world.hsms.setPassword(USER, FIRST_PASSWORD, EU)
+}
+
+function failHook(world: World) {
+  world.calls.at({ name: 'after-change' }, 'deny', 'always')
+  return world.change('rotate')
+}
+
+function kill(world: World) {
+  world.calls.at({ name: 'setPassword' }, 'kill-after')
+  return world.startChange('rotate').stopped()
+}
+
+function addSpareHsm(world: World): void {
+  world.hsms.add(C)
+  for (const { password } of world.published(AP)) world.hsms.setPassword(USER, password, AP)
+}
