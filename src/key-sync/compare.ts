@@ -127,7 +127,7 @@ export function isExcepted(
   return except.includes(label) || except.includes(reference)
 }
 
-/** Returns the values of `--except` that name a key of this family. A sync may refuse any other. */
+/** Returns the values of `--except` that name a key of this family. */
 export function knownExceptValues({ listings, except = [] }: KeyComparison): string[] {
   const keys = listings.flatMap((listing) => listing.keys)
   return except.filter((value) => keys.some((key) => isExcepted(key, [value])))

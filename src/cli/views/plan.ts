@@ -119,7 +119,7 @@ function batchRows(plan: PlanSummary): Row[] {
         family,
         returning.join(', ') || '-',
         describePlanAction(plan),
-        DOWNTIMES[leastDowntime(plan)],
+        DOWNTIMES[unplannedDowntime(plan)],
       ],
     ]
   const action =
@@ -159,12 +159,15 @@ function downtimeOf(change: StageRegion, plan: PlanSummary): keyof typeof DOWNTI
   const restarts = restartsAll || publishes.length > 0
   return restarts && hooks.includes('after-change')
     ? 'restart'
-    : leastDowntime(plan, clusters.length > 0)
+    : unplannedDowntime(plan, { isCold: clusters.length === 0 })
 }
 
 /** Returns the downtime where a plan expects none. A failed login can still lead to `before-change`. */
-function leastDowntime({ hooks, maySet }: PlanSummary, hasHsms = true): keyof typeof DOWNTIMES {
-  return hasHsms && maySet && hooks.includes('before-change') ? 'if-refused' : 'none'
+function unplannedDowntime(
+  { hooks, maySet }: PlanSummary,
+  { isCold = false } = {},
+): keyof typeof DOWNTIMES {
+  return !isCold && maySet && hooks.includes('before-change') ? 'if-refused' : 'none'
 }
 
 /**

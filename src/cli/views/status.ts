@@ -43,7 +43,7 @@ const RUN_PHRASES: Record<OtherRun, string> = {
   killed: 'was killed',
 }
 
-/** What screens say after a rollback, which jobs must not undo. */
+/** What `status` and a rollback's result say about jobs after that rollback. */
 export const ROTATIONS_WAIT = 'Scheduled rotations wait until you start one yourself'
 
 /** The error codes of a pause that a person has asked for. */

@@ -86,13 +86,13 @@ function adminRotation(
  */
 function lastKeySync(
   { family, regions, request }: PlannedChange,
-  { syncs, returning, except }: FailbackRejoin,
+  { syncs, returning, knownExcept }: FailbackRejoin,
 ): FollowUp | null {
   const running = regionNames(regions.filter(({ clusters }) => clusters.length > 0))
   const from = running.filter((name) => !returning.includes(name))
   if (syncs.length === 0 || from.length === 0 || from.length === running.length) return null
   const advice: Advice = {
-    action: { type: 'keys sync', from, except, skip: request.skip.flagValues },
+    action: { type: 'keys sync', from, except: knownExcept, skip: request.skip.flagValues },
     reason: 'keys-made-meanwhile',
     preconditions: ['traffic-back'],
   }

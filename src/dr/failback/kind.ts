@@ -90,7 +90,7 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
       return joinSteps(stepWithoutKeys(context, name, action), ifDown)
     },
     chooseAdvice: (inputs, result) =>
-      adviceAfterFailback({ ...inputs, except: rejoin.except }, result),
+      adviceAfterFailback({ ...inputs, except: rejoin.knownExcept }, result),
     // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
     rerunAfterPause: { kind: 'failback', action },
     rejoin,

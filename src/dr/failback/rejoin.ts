@@ -68,7 +68,7 @@ export class FailbackRejoin implements RejoinHandler {
   /** The results of the syncs so far, oldest first. */
   readonly syncs: KeySyncResult[] = []
   /** The values of `--except` that have named a key of this family in the last comparison. */
-  except: readonly string[] = []
+  knownExcept: readonly string[] = []
 
   constructor(
     private readonly outage: Outage,
@@ -197,7 +197,7 @@ export class FailbackRejoin implements RejoinHandler {
       { from: names, to: names, yes, except },
     )
     if (!all && plan.missing.length > 0) requireExceptedExist([plan], except)
-    this.except = knownExceptValues(plan)
+    this.knownExcept = knownExceptValues(plan)
     return plan
   }
 

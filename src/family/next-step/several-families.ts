@@ -62,6 +62,7 @@ export function stepsOfUrgentFamilies(families: readonly FamilyReport[]): Step[]
  * @param families sorted with the worst last
  */
 export function stepsOfWorstFamily(families: readonly FamilyStep[]): Step[] {
+  // Here urgency only orders the failovers, which needs no Regions.
   const candidates = candidatesOf(
     families.map(({ family, next }) => ({ family, next, regions: [] })),
   )

@@ -324,8 +324,11 @@ function requireNoOtherChange(draft: DraftPlan, { state }: Region): void {
  * @param pid that run's process, if this host sees it alive
  */
 function remedyForOtherRun(io: Io, pid: number | null): Step | string {
-  const wait = pid === null ? 'Wait until that run has ended.' : describeWaitForProcess(pid)
-  if (pid !== null) return rerunStep(io, `${wait} Then try again`) ?? wait
+  if (pid !== null) {
+    const waitHere = describeWaitForProcess(pid)
+    return rerunStep(io, `${waitHere} Then try again`) ?? waitHere
+  }
+  const wait = 'Wait until that run has ended.'
   return rerunStep(io, `${wait} If it was killed, take over from it`, { 'take-over': true }) ?? wait
 }
 
