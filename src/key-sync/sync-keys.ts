@@ -152,8 +152,10 @@ export async function syncKeys(
     throw nothingToCompareError(plans)
 
   const plansWithWork = plans.filter(hasWork)
-  // A person may have deleted the excepted key by now, and can tell that from a typo.
-  if (plansWithWork.length > 0 && request.yes) requireExceptedExist(plans, request.except)
+  // Any gap counts, since the next step may be a sync in the other direction. Without `--yes`, a
+  // person reads the plan, and can tell a typo from a key that has been deleted by now.
+  if (request.yes && plans.some(({ gaps }) => gaps.length > 0))
+    requireExceptedExist(plans, request.except)
   const unknownExcept = unknownExceptValues(plans, request.except)
   const summaries = plansWithWork.map((plan) => summarizeKeySync(plan, 'planned'))
   const isConfirmed =

@@ -566,3 +566,9 @@ test.each([
   })
   expect(world.hsms.labelsIn(EU)).toEqual(labels)
 })
+
+test('with --yes, an unknown --except is refused if keys are missing in either direction', async () => {
+  const request = { except: ['piar'], yes: true }
+  expect((await errorOf(sync(await withNewKeys(EU), request))).code).toBe('USAGE')
+  expect((await sync(await rotatedWorld(), request)).outcome).toBe('done')
+})
