@@ -12,6 +12,7 @@ import { rotateIfDue } from '../../src/rotation/schedule.js'
 import { readStatus } from '../../src/status/status-report.js'
 import { errorOf } from '../assertions/errors.js'
 import { commandsIn, stepText, textOf } from '../assertions/screens.js'
+import { skipping } from '../harness/skip.js'
 import { EU, STATE, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 import { failBackOne, failOverOne } from '../world/recovery.js'
@@ -120,6 +121,19 @@ test('a living process holds up the advice to fail back, but not a failover', as
   expect(await advised()).toEqual(['lockstep status payments'])
 })
 
+test('in an outage too, the step names a living process whose lease has expired', async () => {
+  const world = await rotatedWorld(LAYOUT)
+  world.setLost(US)
+  await world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+  world.calls.at({ name: 'setPassword' }, 'kill-after')
+  await world.startChange('rotate', { skip: skipping(US) }).stopped()
+  giveLeasesTo(world, identityOfParent())
+  await world.time.pass(60 * MINUTE)
+  expect(stepText((await world.run(readStatus)).next)).toMatch(/its hook.*dr failover/s)
+  world.setLost(US, false)
+  expect(stepText((await world.run(readStatus)).next)).toMatch(/its hook.*lockstep status/s)
+})
+
 test('a check needs attention for the stopped Region, and logs in only in the others', async () => {
   const world = await worldWithKilledJob()
   expect((await world.run(checkFamily)).needsAttention).toBe(false)
@@ -175,7 +189,8 @@ async function worldWithKilledJob(): Promise<World> {
 function giveLeasesTo(world: World, identity: string | undefined): void {
   for (const region of world.settings.regions) {
     const state = world.state(region)
-    const lease = { ...state?.lease, process: identity }
+    if (!state?.lease) continue
+    const lease = { ...state.lease, process: identity }
     world.cloud.write(region, STATE, JSON.stringify({ ...state, lease }))
   }
 }

@@ -35,6 +35,7 @@ import {
 } from './change-advice.js'
 import { adviceForOutage, adviceForReturnedRegion, adviseFailback } from './during-outage.js'
 import type { AdviceInputs } from './facts.js'
+import { describeWaitForProcess } from './instructions.js'
 
 const CHECK: Advice = { action: { type: 'check' }, reason: 'needs-check' }
 const ROTATE_ADMINS: Advice = { action: { type: 'rotate admin' }, reason: 'admins-differ' }
@@ -166,9 +167,11 @@ function isLeftoverStandby({ status }: AdviceInputs, name: RegionName): boolean 
 
 /** Advises waiting for a run that holds a lease, and what to do after that. */
 function adviceForOtherRun(inputs: AdviceInputs): Advice | null {
-  if (!inputs.isInUse && inputs.otherRunPid === null) return null
+  const { isInUse, otherRunPid: pid } = inputs
+  if (!isInUse && pid === null) return null
   const forOutage = adviceForOutage(inputs)
-  if (forOutage) return withPrecondition('other-run-ended', forOutage)
+  const wait = pid === null ? 'other-run-ended' : { text: describeWaitForProcess(pid) }
+  if (forOutage) return withPrecondition(wait, forOutage)
   const neededChange =
     adviceForPasswords(inputs) ??
     (canRepair(inputs) ? adviseRepair(inputs) : adviceForDueRotation(inputs))

@@ -16,8 +16,10 @@ import type { Reason } from './instructions.js'
 /** Advises the failback if a lost Region answers again, and returns null otherwise. */
 export function adviceForReturnedRegion(inputs: AdviceInputs): Advice | null {
   if (inputs.returned.length === 0) return null
+  const wait = adviceForRunOnThisHost(inputs)
+  if (wait) return wait
   const failback = adviceForDrift(inputs) ?? adviseFailback(inputs)
-  if (inputs.isInUse) return adviceForRunOnThisHost(inputs) ?? waitOrTakeOver(failback)
+  if (inputs.isInUse) return waitOrTakeOver(failback)
   // That AWS answers doesn't show that the Region is usable, so the others may still be needed.
   return withAlternative(failback, adviceForRemainingRegions(inputs))
 }

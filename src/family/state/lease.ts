@@ -49,9 +49,9 @@ export function liveLease({ lease }: RegionState, now: number): StoredLease | nu
 
 /** Judges the run that has the leases of a family's states. Null if there is no sign of one. */
 export function otherRunOf(states: readonly RegionState[], now: number): OtherRun | null {
-  const isLive = states.some((state) => liveLease(state, now))
-  if (!isLive && states.some((state) => killedLease(state, now))) return 'killed'
-  const leases = leasesOfOtherRun(states, now)
+  const live = states.flatMap((state) => liveLease(state, now) ?? [])
+  if (live.length === 0 && states.some((state) => killedLease(state, now))) return 'killed'
+  const leases = live.length > 0 ? live : abandonedLeases(states)
   if (leases.length === 0) return null
   const isHere = leases.some(isHeldOnThisHost)
   // One late lease alone may be in a Region that a healthy run can't reach.
@@ -60,9 +60,10 @@ export function otherRunOf(states: readonly RegionState[], now: number): OtherRu
   return isHere ? 'here' : 'unseen'
 }
 
-/** Returns the PID of the run that has a family's leases, or null unless this host sees it alive. */
+/** Returns the PID of a run that has one of these leases, or null unless this host sees it alive. */
 export function pidOfOtherRun(states: readonly RegionState[], now: number): number | null {
-  const identity = leasesOfOtherRun(states, now).find(isHeldOnThisHost)?.process
+  const leases = states.flatMap((state) => relevantLease(state, now) ?? [])
+  const identity = leases.find(isHeldOnThisHost)?.process
   return identity ? pidOf(identity) : null
 }
 
@@ -87,13 +88,13 @@ export function isLeasedByPerson(states: readonly RegionState[], now: number): b
  * same.
  */
 export function killedLease(state: RegionState, now: number): StoredLease | null {
-  const lease = isUnfinished(state) ? state.lease : unlessExpired(state.lease, now)
+  const lease = relevantLease(state, now)
   return lease && wasKilled(lease) ? lease : null
 }
 
-function leasesOfOtherRun(states: readonly RegionState[], now: number): StoredLease[] {
-  const live = states.flatMap((state) => liveLease(state, now) ?? [])
-  return live.length > 0 ? live : abandonedLeases(states)
+/** Returns a Region's lease if it hasn't expired, or if the Region's change is unfinished. */
+function relevantLease(state: RegionState, now: number): StoredLease | null {
+  return isUnfinished(state) ? state.lease : unlessExpired(state.lease, now)
 }
 
 /** Returns an unfinished change's leases if none was released. A run that pauses releases all it can. */
