@@ -52,12 +52,12 @@ export function failoverView(verbose = false): ResultView<FailoverResult> {
         )
         .join(', '),
     ],
-    problems({ findings, error, next, regions }) {
+    problems({ family, findings, error, next, regions }) {
       const otherFindings = findings.filter(({ code }) => code !== error?.code)
       return [
         ...(error ? [errorProblem(error)] : []),
         ...problemsOf(otherFindings, next, verbose),
-        ...warnings(...describeRestoredKeys(regions)),
+        ...warnings(...describeRestoredKeys(family, regions)),
       ]
     },
     firstSteps: (failovers) => [
@@ -171,7 +171,7 @@ function describeRemainingKeys({ regions }: FailoverResult): string {
 }
 
 /** If several Regions work, returns a sentence about the keys of each one that was cold. */
-function describeRestoredKeys(regions: readonly RemainingRegion[]): string[] {
+function describeRestoredKeys(family: string, regions: readonly RemainingRegion[]): string[] {
   const working = regions.filter(({ works }) => works)
   if (working.length < 2) return []
   const warm = working.find((remaining) => !wasCold(remaining))?.region
@@ -183,7 +183,7 @@ function describeRestoredKeys(regions: readonly RemainingRegion[]): string[] {
     const task =
       restored.keys === null
         ? `copy any newer keys from ${warm}`
-        : `run "keys sync" with --from ${warm} --to ${restored.region}`
+        : `run "keys sync ${family} --from ${warm} --to ${restored.region}"`
     return `${origin}. Before it gets traffic, ${task}.`
   })
 }

@@ -131,10 +131,12 @@ function subjectOf(families: readonly Status[]): string {
   return families.length === 1 ? `${families[0]?.family} is` : `${families.length} families are`
 }
 
-/** Sorts the families by their state, with the current ones first. */
+/** Sorts the families by their state, with the current ones first. A lost Region counts as behind. */
 function worstLast(families: readonly StatusWithStep[]): StatusWithStep[] {
   const states = ['current', ...STATES_WORST_FIRST.toReversed()]
-  return families.toSorted((a, b) => states.indexOf(a.state) - states.indexOf(b.state))
+  const rankOf = ({ state, outage }: Status) =>
+    Math.max(states.indexOf(state), outage ? states.indexOf('behind') : 0)
+  return families.toSorted((a, b) => rankOf(a) - rankOf(b))
 }
 
 /** Returns a warning if a family has only cold Regions, apart from any that are or seem lost. */
@@ -205,7 +207,7 @@ function warningsOnOtherRuns({ regions, unfinished, otherRun, history }: Status)
     const endsAt = isoTime(Math.max(...leases.map(({ until }) => Date.parse(until))))
     const ending =
       otherRun && seemsDead(otherRun)
-        ? `. It has missed a renewal, so the run ${RUN_PHRASES[otherRun]}.`
+        ? `. The run has missed a renewal. It ${RUN_PHRASES[otherRun]}.`
         : ', unless it is renewed.'
     return new Marked('warning', 'In use by another run:', [
       new Quotation(holder),

@@ -130,6 +130,11 @@ describe.each(['status', 'check'] as const)('%s', (command) => {
   })
 })
 
+test("status prefers a failback to another family's overdue rotation", async () => {
+  const statuses = (await reportsOn('in a drill', 'overdue')).map(({ status }) => status)
+  expect(commandsIn(renderStatus(statuses))).toEqual(['lockstep dr failback --all'])
+})
+
 test.each<[Name, Name, string]>([
   ['stopped by a hook', 'lost, with a warm standby', `dr failover b --lost ${US}`],
   ['lost, with a warm standby', 'failed over', `dr failover a --lost ${US}`],
