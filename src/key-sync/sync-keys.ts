@@ -18,6 +18,7 @@ import type { Skip } from '../core/model/skip.js'
 import type { RequiredChange, Step } from '../core/steps/step.js'
 import { joinSteps } from '../core/steps/step.js'
 import { formatList, pluralize } from '../core/text/format.js'
+import { sanitizeUntrusted } from '../core/text/printable.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
 import {
@@ -64,9 +65,9 @@ export interface KeySyncRequest extends KeySyncScope {
   /**
    * Shows the plans of all families, and returns whether to copy. It isn't called if there is
    * nothing to copy, and its answer is ignored in a dry run.
-   * @param unknownExcept the values of `--except` that name no key
+   * @param warnings what to show just above the question
    */
-  confirm(plans: readonly KeySyncResult[], unknownExcept: readonly string[]): Promise<boolean>
+  confirm(plans: readonly KeySyncResult[], warnings: readonly string[]): Promise<boolean>
 }
 
 /**
@@ -146,20 +147,21 @@ export async function syncKeys(
   const planResults = await families.readEach((family, skip) =>
     planForRequest(family, skip, request),
   )
-  throwIfInterrupted((families.opened[0] as FamilyContext).io.signal)
+  const { io } = families.opened[0] as FamilyContext
+  throwIfInterrupted(io.signal)
   const plans = withoutErrors(planResults.map(({ result }) => result))
   if (plans.length === planResults.length && plans.every(({ from }) => from.length === 0))
     throw nothingToCompareError(plans)
 
   const plansWithWork = plans.filter(hasWork)
-  // Any gap counts, since the next step may be a sync in the other direction. Without `--yes`, a
-  // person reads the plan, and can tell a typo from a key that has been deleted by now.
-  if (request.yes && plans.some(({ gaps }) => gaps.length > 0))
-    requireExceptedExist(plans, request.except)
-  const unknownExcept = unknownExceptValues(plans, request.except)
+  const exceptWarnings = checkExcept(plans, request)
+  if (plansWithWork.length === 0)
+    for (const message of exceptWarnings) io.report({ type: 'warning', message })
   const summaries = plansWithWork.map((plan) => summarizeKeySync(plan, 'planned'))
   const isConfirmed =
-    plansWithWork.length > 0 && (await request.confirm(summaries, unknownExcept)) && !request.dryRun
+    plansWithWork.length > 0 &&
+    (await request.confirm(summaries, exceptWarnings)) &&
+    !request.dryRun
   const unconfirmedOutcome = request.dryRun ? 'planned' : 'declined'
   const results = new Map(
     plans.map((plan) => [
@@ -194,6 +196,21 @@ export async function confirmAndSync(
   return (await confirm(summarizeKeySync(plan, 'planned')))
     ? applyKeySync(plan)
     : summarizeKeySync(plan, 'declined')
+}
+
+/**
+ * Returns a warning for each value of `--except` that names no key, if any key is missing. The
+ * direction doesn't matter, since the next step may be a sync the other way.
+ * @throws {LockstepError} `USAGE` with `--yes`, since only a person can tell a typo from a key that
+ *   has been deleted by now
+ */
+function checkExcept(plans: readonly KeySyncPlan[], { except, yes }: KeySyncRequest): string[] {
+  if (plans.every(({ gaps }) => gaps.length === 0)) return []
+  if (yes) requireExceptedExist(plans, except)
+  return unknownExceptValues(plans, except).map(
+    (value) =>
+      `--except "${sanitizeUntrusted(value)}" names no key. Unless you have deleted that key everywhere, look for a typo.`,
+  )
 }
 
 /** Returns the error for a sync in which no family could compare any keys, with the reason. */

@@ -550,6 +550,7 @@ test("a sync's step repeats the values of --except that name a key", async () =>
   const world = await withNewKeys(EU, TWO_REGIONS)
   const { next } = await sync(world, { except: ['aes', 'deleted'] })
   expect(commandsIn(next)).toEqual([`lockstep keys sync payments --from ${EU} --except aes`])
+  expect(JSON.stringify(world.events)).toContain('names no key')
 })
 
 test.each([
@@ -559,8 +560,8 @@ test.each([
   const world = await withNewKeys()
   await sync(world, {
     except: [value],
-    async confirm(plans, unknownExcept) {
-      expect(textOf(renderKeyPlan(plans, unknownExcept))).toMatch(ending)
+    async confirm(plans, warnings) {
+      expect(textOf(renderKeyPlan(plans, warnings))).toMatch(ending)
       return true
     },
   })

@@ -20,13 +20,10 @@ const DUPLICATE_LABEL_WARNING =
 const DELETED_KEY_WARNING =
   'This also brings back keys that you deleted on purpose. To leave a key out, add --except with its label.'
 
-/**
- * Renders the plans of all families, with every key.
- * @param unknownExcept the values of `--except` that name no key
- */
+/** Renders the plans of all families, with every key. */
 export function renderKeyPlan(
   plans: readonly (Pick<KeySyncResult, 'family' | 'keys'> & { readonly simulated?: boolean })[],
-  unknownExcept: readonly string[] = [],
+  otherWarnings: readonly string[] = [],
 ): Block[] {
   const lists = plans.flatMap(({ family, keys, simulated = false }) => {
     const groups = groupBy(
@@ -47,11 +44,7 @@ export function renderKeyPlan(
     })
   })
   const hasCopies = plans.some(({ keys }) => keys.some(({ shareWith }) => shareWith === null))
-  const unknownWarnings = unknownExcept.map(
-    (value) =>
-      `--except "${sanitizeUntrusted(value)}" names no key. Unless you have deleted that key everywhere, look for a typo.`,
-  )
-  return paragraphs(...lists, warnings(hasCopies && DELETED_KEY_WARNING, ...unknownWarnings))
+  return paragraphs(...lists, warnings(hasCopies && DELETED_KEY_WARNING, ...otherWarnings))
 }
 
 /** Says what the plans would do, such as `Copy 40 keys to us-east-1`. It's also their question. */

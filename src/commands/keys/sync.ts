@@ -63,8 +63,8 @@ export default class KeysSync extends ChangeCommand {
       dryRun: flags['dry-run'],
       yes: flags.yes,
       except: flags.except,
-      confirm: (plans, unknownExcept) =>
-        this.confirm(renderKeyPlan(plans, unknownExcept), `${keyPlanHeadline(plans)}?`),
+      confirm: (plans, warnings) =>
+        this.confirm(renderKeyPlan(plans, warnings), `${keyPlanHeadline(plans)}?`),
     })
     await this.finish(results, KEYS_VIEW)
     return { families: results }
