@@ -12,8 +12,9 @@ import { rotateIfDue } from '../../src/rotation/schedule.js'
 import { readStatus } from '../../src/status/status-report.js'
 import { errorOf } from '../assertions/errors.js'
 import { commandsIn, stepText, textOf } from '../assertions/screens.js'
+import { COLD } from '../dr/outage-steps.js'
 import { skipping } from '../harness/skip.js'
-import { EU, STATE, US } from '../world/layout.js'
+import { EU, type Layout, STATE, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 import { failBackOne, failOverOne } from '../world/recovery.js'
 import { RESPONSE_TIMEOUT_MS, rotatedWorld, type World } from '../world/world.js'
@@ -121,6 +122,13 @@ test('a living process holds up the advice to fail back, but not a failover', as
   expect(await advised()).toEqual(['lockstep status payments'])
 })
 
+test("a living process doesn't hide the start of the last Region", async () => {
+  const world = await worldWithKilledJob(COLD)
+  giveLeasesTo(world, identityOfParent())
+  await world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+  expect(stepText((await world.run(readStatus)).next)).toMatch(/its hook.*Or: .*--start/s)
+})
+
 test('in an outage too, the step names a living process whose lease has expired', async () => {
   const world = await rotatedWorld(LAYOUT)
   world.setLost(US)
@@ -178,8 +186,8 @@ test('--all stops no other family while the killed run has a Region stopped', as
 })
 
 /** Returns a world whose job was killed while its first write was on its way. */
-async function worldWithKilledJob(): Promise<World> {
-  const world = await rotatedWorld(LAYOUT)
+async function worldWithKilledJob(layout?: Layout): Promise<World> {
+  const world = await rotatedWorld({ ...LAYOUT, ...layout })
   await world.time.pass(DAY)
   world.calls.at({ name: 'setPassword', region: US }, 'kill-late')
   await startJob(world).stopped()

@@ -207,7 +207,7 @@ function warningsOnOtherRuns({ regions, unfinished, otherRun, history }: Status)
     const endsAt = isoTime(Math.max(...leases.map(({ until }) => Date.parse(until))))
     const ending =
       otherRun && seemsDead(otherRun)
-        ? `. The run has missed a renewal. It ${RUN_PHRASES[otherRun]}.`
+        ? `. The run has missed a renewal, and ${RUN_PHRASES[otherRun]}.`
         : ', unless it is renewed.'
     return new Marked('warning', 'In use by another run:', [
       new Quotation(holder),

@@ -17,7 +17,7 @@ import type { Reason } from './instructions.js'
 export function adviceForReturnedRegion(inputs: AdviceInputs): Advice | null {
   if (inputs.returned.length === 0) return null
   const wait = adviceForRunOnThisHost(inputs)
-  if (wait) return wait
+  if (wait) return withAlternative(wait, adviceForColdCluster(inputs))
   const failback = adviceForDrift(inputs) ?? adviseFailback(inputs)
   if (inputs.isInUse) return waitOrTakeOver(failback)
   // That AWS answers doesn't show that the Region is usable, so the others may still be needed.

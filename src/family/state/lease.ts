@@ -60,7 +60,10 @@ export function otherRunOf(states: readonly RegionState[], now: number): OtherRu
   return isHere ? 'here' : 'unseen'
 }
 
-/** Returns the PID of a run that has one of these leases, or null unless this host sees it alive. */
+/**
+ * Returns the PID of another run that this host sees alive, or null. One state's lease is enough,
+ * since that run may have left a lost Region out.
+ */
 export function pidOfOtherRun(states: readonly RegionState[], now: number): number | null {
   const leases = states.flatMap((state) => relevantLease(state, now) ?? [])
   const identity = leases.find(isHeldOnThisHost)?.process
