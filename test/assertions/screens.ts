@@ -52,14 +52,14 @@ export function again(added: FlagValues = {}): Extract<RerunResult, { type: 'com
 
 /**
  * Checks that what a terminal of 80 columns shows from `verdict` on fits its 24 rows, with the
- * shell's prompt, and has at most 70 words outside its table.
+ * shell's prompt, and has at most `maxWords` words outside its table.
  */
-export function expectAtAGlance(shown: string, verdict: RegExp): void {
+export function expectAtAGlance(shown: string, verdict: RegExp, maxWords = 70): void {
   assert.match(shown, verdict)
   const screen = shown.slice(shown.search(verdict))
   const words = screen.replace(/^(FAMILY|REGION) .*(\n.+)*/m, '').match(/\S*\w\S*/g) ?? []
   assert.ok(screen.split('\n').length < 24, screen)
-  assert.ok(words.length <= 70, `${words.length} words in:\n${screen}`)
+  assert.ok(words.length <= maxWords, `${words.length} words in:\n${screen}`)
 }
 
 /** Returns the text of an HTML page, with a line for each heading, paragraph and row. */

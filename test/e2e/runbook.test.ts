@@ -72,7 +72,8 @@ test("the runbook's two commands take three families through an outage, and no a
   const failoverRun = await paste(failover, host)
   expect(failoverRun).toMatchObject({ exitCode: 0, questions: 1 })
   expectAtAGlance(failoverRun.screen.split('(y/N)')[0] ?? '', /^Fail over/m)
-  expectAtAGlance(failoverRun.screen, /✔ Failed over/)
+  // A cold start has one more step, which starts the applications.
+  expectAtAGlance(failoverRun.screen, /✔ Failed over/, 80)
   expect(hooks.splice(0)).toEqual([`stop ledger in ${AP}`, `start ledger in ${AP} with 2 keys`])
   for (const { name, clone, newKeys } of FAMILIES) {
     const make = (_: unknown, at: number) =>
@@ -100,9 +101,10 @@ test("the runbook's two commands take three families through an outage, and no a
   ])
   await expectAllKeys(fleet)
 
-  expectAtAGlance(failbackRun.screen, /✔ Failed back/)
+  expectAtAGlance(failbackRun.screen, /✔ Failed back/, 80)
   expect(failbackRun.screen).toContain('when the traffic is back')
-  // One family's rotation is unfinished, so the last syncs aren't steps yet, nor is going cold.
+  // One family's rotation is unfinished, so the last syncs follow its resume, and going cold waits.
+  expect(failbackRun.screen).toMatch(/rotate resume(.*lockstep keys sync){3}/s)
   expect(failbackRun.screen).not.toContain('Go cold again')
   expect((await runOnFleet(host, 'status')).stdout).toContain('when the traffic is back')
   const [resume = ''] = /lockstep rotate resume.*/.exec(failbackRun.screen) ?? []
