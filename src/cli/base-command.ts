@@ -12,6 +12,7 @@ import { formatList } from '../core/text/format.js'
 import { formatJson, printableLines } from '../core/text/printable.js'
 import type { ResultSummary } from '../family/results/command-result.js'
 import { aggregateResults, exitCodeFor } from '../family/results/command-result.js'
+import { verboseFlag } from './flags.js'
 import { Outbox } from './outbox.js'
 import {
   type Format,
@@ -50,6 +51,7 @@ interface SharedFlags {
  */
 export abstract class BaseCommand extends Command {
   static override enableJsonFlag = true
+  static override baseFlags = { verbose: verboseFlag }
 
   /** The command as people type it, such as `rotate start`. */
   protected readonly commandName = this.id?.replace(':', ' ') ?? ''

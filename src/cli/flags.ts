@@ -174,12 +174,12 @@ export const changeFlags = {
     helpValue: 'FILE',
   }),
   ...settingsFlags,
-  verbose: verboseFlag,
   transcript: transcriptFlag,
 }
 
 /** The shared flags of a change, and those that only some commands have. */
 export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof changeFlags>, 'skip'> {
+  readonly verbose?: boolean
   readonly all?: boolean
   readonly lost?: readonly RegionName[] | undefined
   readonly reason?: string | undefined

@@ -11,6 +11,7 @@ import { EXIT, exitCodeOf, LockstepError } from '../core/errors/errors.js'
 import { commandsAsText } from '../core/steps/command.js'
 import { NO_GLOBAL_FLAGS } from '../core/steps/global-flags.js'
 import { formatJson } from '../core/text/printable.js'
+import { moveEarlyFlags } from './early-flags.js'
 import { formatForStream } from './render/lines.js'
 import { renderError, toErrorReport, unknownCommandError } from './views/errors.js'
 
@@ -36,20 +37,11 @@ export async function main(argv: string[]): Promise<never> {
     process.exit(EXIT.bug)
   })
   const config = await loadConfig()
-  const words = argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv
   try {
     requireNoDiagnostics()
-    requireCommand(words, config)
-    await run(words, config)
-  } catch (thrown) {
-    // Commands report their own errors, so an error from oclif means an unknown command. Its
-    // message is replaced, because it quotes what was typed, which may be a password.
-    reportError(
-      thrown instanceof Errors.CLIError
-        ? unknownCommandError(words, config, await readFamilyNames())
-        : thrown,
-      argv,
-    )
+    await runCommandLine(moveEarlyFlags(argv, config), config)
+  } catch (error) {
+    reportError(error, argv)
   }
   for (const stream of [process.stdout, process.stderr]) {
     if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve))
@@ -57,6 +49,20 @@ export async function main(argv: string[]): Promise<never> {
   // A failed write emits its error a moment later. Wait for it, since it affects the exit code.
   await setImmediate()
   return process.exit()
+}
+
+/** Lets oclif run the command, or show the help. */
+async function runCommandLine(argv: string[], config: Config): Promise<void> {
+  const words = argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv
+  try {
+    requireCommand(words, config)
+    await run(words, config)
+  } catch (error) {
+    // Commands report their own errors, so an error from oclif means an unknown command. Its
+    // message is replaced, because it quotes what was typed, which may be a password.
+    if (!(error instanceof Errors.CLIError)) throw error
+    throw unknownCommandError(words, config, await readFamilyNames())
+  }
 }
 
 /**

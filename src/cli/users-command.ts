@@ -11,7 +11,7 @@ import {
 import type { UserPlan, UserResult } from '../users/change-user.js'
 import { type ClonesContext, openClones } from '../users/clones.js'
 import { type ClusterFlags, ClustersCommand } from './clusters-command.js'
-import { adminPasswordFlag, dryRunFlag, verboseFlag, yesFlag } from './flags.js'
+import { adminPasswordFlag, dryRunFlag, yesFlag } from './flags.js'
 import type { Block } from './render/blocks.js'
 import { paragraphs } from './render/blocks.js'
 import { errorProblem } from './views/errors.js'
@@ -47,7 +47,6 @@ export const userChangeFlags = {
   'admin-password': adminPasswordFlag,
   yes: yesFlag,
   'dry-run': dryRunFlag,
-  verbose: verboseFlag,
 }
 
 /** How a command that changes a user shows its plan and its result. */

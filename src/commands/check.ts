@@ -9,7 +9,6 @@ import {
   settingsFlags,
   skipFlag,
   transcriptFlag,
-  verboseFlag,
 } from '../cli/flags.js'
 import { formatForStream } from '../cli/render/lines.js'
 import { type CheckReport, renderCheck } from '../cli/views/check.js'
@@ -55,7 +54,6 @@ export default class Check extends FamilyCommand {
     skip: skipFlag,
     all: ignoredAllFlag,
     ...settingsFlags,
-    verbose: verboseFlag,
     transcript: transcriptFlag,
   }
 

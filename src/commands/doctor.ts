@@ -1,11 +1,5 @@
 import { FamilyCommand } from '../cli/family-command.js'
-import {
-  familiesArg,
-  ignoredAllFlag,
-  settingsFlags,
-  transcriptFlag,
-  verboseFlag,
-} from '../cli/flags.js'
+import { familiesArg, ignoredAllFlag, settingsFlags, transcriptFlag } from '../cli/flags.js'
 import { renderDiagnosis } from '../cli/views/doctor.js'
 import { EXIT } from '../core/errors/errors.js'
 import { type Diagnosis, diagnoseFamilies, diagnoseHost } from '../doctor/diagnose.js'
@@ -21,7 +15,6 @@ export default class Doctor extends FamilyCommand {
   static override flags = {
     all: ignoredAllFlag,
     ...settingsFlags,
-    verbose: verboseFlag,
     transcript: transcriptFlag,
   }
 

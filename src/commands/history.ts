@@ -1,5 +1,5 @@
 import { FamilyCommand } from '../cli/family-command.js'
-import { familyArg, settingsFlags, skipFlag, verboseFlag } from '../cli/flags.js'
+import { familyArg, settingsFlags, skipFlag } from '../cli/flags.js'
 import { renderHistory } from '../cli/views/history.js'
 import { EXIT } from '../core/errors/errors.js'
 import { type HistoryReport, readHistory } from '../status/history-report.js'
@@ -14,7 +14,6 @@ export default class ShowHistory extends FamilyCommand {
   static override flags = {
     skip: skipFlag,
     ...settingsFlags,
-    verbose: verboseFlag,
   }
 
   async run(): Promise<HistoryReport> {

@@ -1,5 +1,5 @@
 import { FamilyCommand } from '../cli/family-command.js'
-import { familiesArg, ignoredAllFlag, settingsFlags, skipFlag, verboseFlag } from '../cli/flags.js'
+import { familiesArg, ignoredAllFlag, settingsFlags, skipFlag } from '../cli/flags.js'
 import { renderError } from '../cli/views/errors.js'
 import { renderStatus } from '../cli/views/status.js'
 import { EXIT, exitCodeOf } from '../core/errors/errors.js'
@@ -16,7 +16,6 @@ export default class ShowStatus extends FamilyCommand {
     skip: skipFlag,
     all: ignoredAllFlag,
     ...settingsFlags,
-    verbose: verboseFlag,
   }
 
   async run(): Promise<StatusReport> {

@@ -184,6 +184,16 @@ function describeUnknownFlag(message: string, flagNames: readonly string[]): str
   return similar === undefined ? headline : `${headline}; did you mean --${similar}?`
 }
 
+/** Returns the error for a command line that ends with a global flag, before it names a command. */
+export function missingCommandError(): LockstepError {
+  return noCommandError('missing command', 'A flag that lacks its value takes the next word.')
+}
+
+function noCommandError(headline: string, detail: string): LockstepError {
+  const step = helpStep('See the commands:', '--help')
+  return new LockstepError('USAGE', new Message(headline, detail), step)
+}
+
 /**
  * Returns the error for an unknown command, with a suggestion. oclif's plugin-not-found isn't used,
  * because it quotes whatever was typed, even a misplaced password.
@@ -195,13 +205,15 @@ export function unknownCommandError(
   families: readonly string[] = [],
 ): LockstepError {
   const [first = '', second = ''] = argv
+  if (first.startsWith('-'))
+    return noCommandError('unknown command', 'Put the command first, and its flags after it.')
   const names = config.commandIDs.map((id) => id.replace(':', ' '))
   const isTopic = names.some((name) => name.startsWith(`${first} `))
   const typed = isTopic && /^\w/.test(second) ? [first, second] : [first]
-  const last = typed.at(-1) ?? ''
   const words = [...names.flatMap((name) => name.split(' ')), ...SYNONYMS.keys()]
-  const quotedCommand =
-    families.includes(last) || isSafeToShow(last, words) ? ` "${typed.join(' ')}"` : ''
+  const quotedCommand = isSafeToShow(typed.at(-1) ?? '', words, families)
+    ? ` "${typed.join(' ')}"`
+    : ''
 
   const family = families.includes(second) ? ` ${second}` : ''
   const subcommand = family || second.startsWith('-') ? '' : second
@@ -253,9 +265,15 @@ function mostSimilar(typed: string, names: readonly string[]): string | undefine
 }
 
 /**
- * Tells whether a typed word is safe to show. It must have only letters and hyphens, and either
- * resemble a known word or be shorter than seven characters, the minimum for an HSM password.
+ * Tells whether a typed word is safe to show. Unless it's a family's name, it must have only letters
+ * and hyphens, and either resemble a known word or be shorter than seven characters, the minimum for
+ * an HSM password.
  */
-function isSafeToShow(word: string, knownWords: readonly string[]): boolean {
+function isSafeToShow(
+  word: string,
+  knownWords: readonly string[],
+  families: readonly string[],
+): boolean {
+  if (families.includes(word)) return true
   return /^[a-z-]+$/i.test(word) && (word.length < 7 || closestMatches(word, knownWords).length > 0)
 }

@@ -1,6 +1,5 @@
 import { clusterFlags, searchRegionFlag } from '../../cli/clusters-command.js'
 import { FamilyCommand } from '../../cli/family-command.js'
-import { verboseFlag } from '../../cli/flags.js'
 import { clustersJson, renderClusters } from '../../cli/views/clusters.js'
 import { catchExpected, EXIT, LockstepError } from '../../core/errors/errors.js'
 import { tryOrNull } from '../../core/try-or-null.js'
@@ -17,7 +16,6 @@ export default class ClustersList extends FamilyCommand {
   static override flags = {
     region: searchRegionFlag,
     profile: clusterFlags.profile,
-    verbose: verboseFlag,
   }
 
   async run() {

@@ -8,7 +8,6 @@ import {
   settingsFlags,
   skipFlag,
   transcriptFlag,
-  verboseFlag,
   yesFlag,
 } from '../../cli/flags.js'
 import { KEYS_VIEW, keyPlanHeadline, renderKeyPlan } from '../../cli/views/keys.js'
@@ -44,7 +43,6 @@ export default class KeysSync extends ChangeCommand {
     'dry-run': dryRunFlag,
     except: exceptFlag,
     ...settingsFlags,
-    verbose: verboseFlag,
     transcript: transcriptFlag,
   }
 
