@@ -103,7 +103,8 @@ export abstract class BaseCommand extends Command {
     // flags.
     this.parsed = true
     const parsed = await super.parse(options).catch((error) => {
-      throw usageError(error, this.ctor)
+      // Unlike the class, the command in oclif's config also lists `--json` and `--verbose`.
+      throw usageError(error, this.config.findCommand(this.ctor.id, { must: true }))
     })
     this.#flags = parsed.flags as SharedFlags
     this.#tokens = parsed.raw

@@ -13,6 +13,7 @@ import { Headline, Marked, paragraphs } from '../render/blocks.js'
 import { paint, type Text } from '../render/style.js'
 import { translateCmuCommand } from './cmu-commands.js'
 import { renderSteps } from './step.js'
+import { describeUnknownFlag } from './unknown-flag.js'
 
 /** Words that people type for a command, in lower case. Most are AWS's own commands. */
 const SYNONYMS = new Map([
@@ -93,7 +94,7 @@ function codeLine(code: string): Text {
  * Turns an error of oclif's parser into a `USAGE` error. oclif's own message isn't shown, because
  * it quotes what was typed, which may be a misplaced password.
  */
-export function usageError(error: Error, command: Command.Class): LockstepError {
+export function usageError(error: Error, command: Command.Loadable): LockstepError {
   if (command.id === 'dr:failover' && triesToNameRegion(error)) return strayRegionError(command)
   const message = describeParseError(error, command)
   const help = helpStep('See the arguments and flags:', `${command.id.replace(':', ' ')} --help`)
@@ -109,7 +110,7 @@ export function usageError(error: Error, command: Command.Class): LockstepError 
  * Returns the error for a Region that a failover was given in the wrong way. It doesn't ask whether
  * `--lost` was meant, because the person may have named the Region to which the traffic should go.
  */
-export function strayRegionError(command: Command.Class): LockstepError {
+export function strayRegionError(command: Pick<Command.Loadable, 'examples'>): LockstepError {
   return new LockstepError(
     'USAGE',
     new Message(
@@ -139,14 +140,14 @@ function helpStep(instruction: string, words: string): Step {
  * Returns a command's first example, without "lockstep". The Regions of `--lost`, `--from` and
  * `--to` become a placeholder, since a real one could look like advice to paste.
  */
-function exampleOf({ examples }: Command.Class): string {
+function exampleOf({ examples = [] }: Pick<Command.Loadable, 'examples'>): string {
   return String(examples[0])
     .replace('lockstep ', '')
     .replace(/(?<=--(lost|from|to) )[a-z]+-[a-z]+-\d/g, 'REGION')
 }
 
 /** Rewords an error of oclif's parser, without any value that was typed. */
-function describeParseError(error: Error, { flags = {}, args }: Command.Class): string | Message {
+function describeParseError(error: Error, { flags, args }: Command.Loadable): string | Message {
   const { message } = error
   // If a flag's `parse` threw the error, oclif has put the flag's name before its `message`.
   if (error instanceof LockstepError) {
@@ -155,8 +156,7 @@ function describeParseError(error: Error, { flags = {}, args }: Command.Class): 
   }
   if (message.startsWith('Unexpected argument')) return 'too many arguments'
   if (message.startsWith('Missing')) return `missing ${Object.keys(args).join(' ').toUpperCase()}`
-  if (message.startsWith('Nonexistent flag'))
-    return describeUnknownFlag(message, Object.keys(flags))
+  if (message.startsWith('Nonexistent flag')) return describeUnknownFlag(message, flags)
   if (message.startsWith('Flag --')) return message.replace('Flag ', '')
   const name = /--([\w-]+)/.exec(message)?.[1] ?? ''
   const flag = flags[name]
@@ -171,17 +171,6 @@ function describeParseError(error: Error, { flags = {}, args }: Command.Class): 
   return dependency === null
     ? 'a flag is missing or wrong'
     : `${dependency[1]} needs ${dependency[2]}`
-}
-
-/**
- * Describes an unknown flag, and suggests a similar one. To avoid showing a password, it quotes the
- * flag only if it's a single character or lowercase words, and never quotes the value.
- */
-function describeUnknownFlag(message: string, flagNames: readonly string[]): string {
-  const typed = /: (--[a-z-]+|-\w)(?=[\s,=]|$)/.exec(message)?.[1]
-  const similar = mostSimilar(/--?([\w-]+)/.exec(message)?.[1] ?? '', [...flagNames, 'json'])
-  const headline = typed === undefined ? 'unknown flag' : `unknown flag ${typed}`
-  return similar === undefined ? headline : `${headline}; did you mean --${similar}?`
 }
 
 /** Returns the error for a command line that ends with a global flag, before it names a command. */
