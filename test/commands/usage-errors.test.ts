@@ -25,6 +25,38 @@ test.each([
 })
 
 test.each([
+  ['status --proflie', 'profile'],
+  ['status --fil', 'file'],
+  ['repair --dry', 'dry-run'],
+  ['users:list --cluster-id', 'cluster'],
+  ['users:verify --username', 'user'],
+  ['repair --re', undefined],
+  ['keys:sync -t', undefined],
+  ['rotate:start --regions', undefined],
+])('"%s" gets the guess %s', async (line, meant) => {
+  const { message } = await errorOfCommand(line)
+  expect(/did you mean --([\w-]+)/.exec(message)?.[1]).toBe(meant)
+})
+
+test.each([
+  ['rotate:start --region eu-west-1', ['--skip']],
+  ['keys:sync --region=eu-west-1', ['--from', '--to', '--skip']],
+  ['rotate:admin --region eu-west-1', []],
+  ['check --output json', ['--format', '--json', '--out']],
+  ['status -o json', ['--json']],
+  ['status --config other.yaml', ['--file']],
+  ['repair --force', ['--yes']],
+  ['repair -auto-approve', ['--yes']],
+  ['config:generate --dry-run', ['--check']],
+  ['status -v', ['--verbose']],
+  ['repair --password TEST-secret', ['--current-password', '--admin-password']],
+])('"%s" shows the help of %j, and no guess or value', async (line, related) => {
+  const { message } = await errorOfCommand(line)
+  expect(message.match(/^--[\w-]+/gm) ?? []).toEqual(related)
+  expect(message).not.toMatch(/did you mean|undefined|eu-west-1|TEST-secret/)
+})
+
+test.each([
   'payments us-east-1',
   'us-east-1',
   '--all us-east-1',
