@@ -12,7 +12,7 @@ import { formatList } from '../core/text/format.js'
 import { formatJson, printableLines } from '../core/text/printable.js'
 import type { ResultSummary } from '../family/results/command-result.js'
 import { aggregateResults, exitCodeFor } from '../family/results/command-result.js'
-import { verboseFlag } from './flags.js'
+import { requireValues, verboseFlag } from './flags.js'
 import { Outbox } from './outbox.js'
 import {
   type Format,
@@ -106,6 +106,7 @@ export abstract class BaseCommand extends Command {
       // Unlike the class, the command in oclif's config also lists `--json` and `--verbose`.
       throw usageError(error, this.config.findCommand(this.ctor.id, { must: true }))
     })
+    requireValues(parsed.raw, this.ctor.flags)
     this.#flags = parsed.flags as SharedFlags
     this.#tokens = parsed.raw
     this.io.configure({

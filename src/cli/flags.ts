@@ -214,3 +214,29 @@ export const drFlags = {
   }),
   ...changeFlags,
 }
+
+/**
+ * Refuses an empty argument or value, which an unset variable leaves behind, and which would often
+ * count as not given. It also refuses `-` for a file, which elsewhere means stdin or stdout.
+ * @throws {LockstepError} `USAGE`
+ */
+export function requireValues(
+  tokens: Interfaces.ParserOutput['raw'],
+  declaredFlags: Interfaces.FlagInput,
+): void {
+  for (const token of tokens) {
+    if (token.type === 'arg') requireValue('an argument', token.input)
+    // A missing ticket must not hold up a failover.
+    else if (token.flag !== 'reason')
+      requireValue(`--${token.flag}`, token.input, declaredFlags[token.flag])
+  }
+}
+
+function requireValue(name: string, text: string, flag?: Interfaces.FlagInput[string]): void {
+  const { delimiter, helpValue } = flag?.type === 'option' ? flag : {}
+  const values = delimiter ? text.split(delimiter) : [text]
+  if (values.some((value) => value.trim() === ''))
+    throw new LockstepError('USAGE', `${name} is empty`, 'Check whether a variable is unset.')
+  if (helpValue === 'FILE' ? text === '-' : /(^|=)file:-$/.test(text))
+    throw new LockstepError('USAGE', `${name} needs a file's name, and can't take "-"`)
+}

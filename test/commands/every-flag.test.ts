@@ -1,0 +1,111 @@
+// These tables are made from oclif's list of commands, so a new command or flag joins them by itself.
+
+import { readdir } from 'node:fs/promises'
+import { afterAll, describe, expect, test } from '@jest/globals'
+import { type Command, Config } from '@oclif/core'
+import { run, runOnFleet } from '../harness/in-process-command.js'
+import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { projectPath } from '../harness/project.js'
+import { useDrillFleet } from './drill-fleet.js'
+
+afterAll(runUtilitiesInProcess())
+const { fleet, env, hsmsWith } = await useDrillFleet()
+const config = await Config.load({ root: projectPath(), userPlugins: false })
+const COMMANDS = config.commands.filter(({ pluginName }) => pluginName === config.name)
+
+/** The flags that some commands require, with a value that each of them accepts. */
+const REQUIRED_VALUES: Record<string, string> = {
+  as: 'alice',
+  key: 'alice.key',
+  user: 'app_crypto',
+  from: 'us-east-1',
+  to: 'file:password',
+  cluster: 'us-east-1/cluster-aaaaaaaaaaa',
+}
+
+/** Each flag that is another spelling of a flag of some other command. */
+const SPELLINGS = [
+  'admin: admin-login',
+  'admin: admin-password',
+  'as: at',
+  'at: as',
+  'key: keys',
+  'keys: key',
+]
+
+describe.each(COMMANDS.map((command) => [command.id, command] as const))('%s', (id, command) => {
+  const options = Object.values(command.flags).flatMap((flag) =>
+    flag.type === 'option' && flag.name !== 'reason' ? flag : [],
+  )
+
+  test('refuses an empty value or argument, and "-" for a file, and changes nothing', async () => {
+    const files = await readdir(fleet.dir)
+    for (const flag of options) {
+      const { name } = flag
+      for (const value of badValuesOf(flag))
+        expect(await runWith(command, 'payments', { [name]: value })).toMatchObject({
+          exitCode: 2,
+          stderr: expect.stringMatching(`^.*--${name}\\b`),
+        })
+    }
+    if (Object.keys(command.args).length > 0)
+      expect(await runWith(command, '', {})).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringContaining('an argument is empty'),
+      })
+    expect(await readdir(fleet.dir)).toEqual(files)
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+
+  test("guesses another command's flag only if it's a spelling of its own", async () => {
+    const known = COMMANDS.flatMap(({ flags }) => Object.keys(flags))
+    const typed = new Set([...known, 'all-regions', 'no-restart'])
+    const guesses: string[] = []
+    for (const name of [...typed].filter((name) => !(name in command.flags))) {
+      if (id === 'check' && name === 'no-keys') continue
+      const { exitCode, stderr } = await run(`${id} --${name}`)
+      expect(exitCode).toBe(2)
+      const guess = /did you mean --([\w-]+)/.exec(stderr)?.[1]
+      if (guess) guesses.push(`${name}: ${guess}`)
+    }
+    expect(SPELLINGS).toEqual(expect.arrayContaining(guesses))
+  })
+
+  test('has --verbose, and lists --json if it accepts that', async () => {
+    expect(command.flags).toHaveProperty('verbose')
+    expect('json' in command.flags).toBe((await command.load()).enableJsonFlag)
+  })
+})
+
+test("an empty --reason doesn't hold up a failover", async () => {
+  expect((await run('dr:failover payments --lost us-east-1 --reason', '')).exitCode).toBe(0)
+})
+
+test('empty variables of the environment count as unset', async () => {
+  const empty = { AWS_PROFILE: '', LOCKSTEP_FILE: '', LOCKSTEP_PROFILE: '', LOCKSTEP_ROLE_NAME: '' }
+  const host = { cwd: fleet.dir, env: { ...env, ...empty } }
+  expect((await runOnFleet(host, 'status payments')).exitCode).toBe(0)
+})
+
+function badValuesOf({ helpValue, delimiter }: Command.Flag.Cached & { type: 'option' }): string[] {
+  const values = ['', ' ']
+  if (delimiter) values.push('us-east-1,')
+  if (helpValue === 'FILE') values.push('-')
+  if (helpValue === 'SOURCE') values.push('file:-')
+  return values
+}
+
+/** Runs a command with `--yes` and its required flags, so that only `values` can be in its way. */
+function runWith({ id, args, flags }: Command.Loadable, arg: string, values: object) {
+  const required = Object.values(flags).filter((flag) => flag.required)
+  const all = {
+    ...Object.fromEntries(required.map(({ name }) => [name, REQUIRED_VALUES[name]])),
+    ...values,
+  }
+  return runOnFleet(
+    { cwd: fleet.dir, env },
+    'yes' in flags ? `${id} --yes` : id,
+    ...(Object.keys(args).length > 0 ? [arg] : []),
+    ...Object.entries(all).flatMap(([name, value]) => [`--${name}`, String(value)]),
+  )
+}
