@@ -26,7 +26,7 @@ const THROTTLED = /Throttl|TooManyRequests|RequestLimitExceeded/
 const UNTRUSTED_CERTIFICATE = /^(CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
 
 /** The variables that choose credentials if no profile is named, in order of precedence. */
-const CREDENTIAL_VARIABLES = ['AWS_ACCESS_KEY_ID', 'AWS_DEFAULT_PROFILE', 'AWS_PROFILE']
+const CREDENTIAL_VARIABLES = ['AWS_ACCESS_KEY_ID', 'AWS_PROFILE', 'AWS_DEFAULT_PROFILE']
 
 /** Error names that would add nothing to a message, so `sdkErrorMessage` leaves them out. */
 const GENERIC_ERROR_NAMES = [

@@ -15,9 +15,12 @@ export async function readProfiles(): Promise<Readonly<Record<string, Section>>>
   return parseKnownFiles({})
 }
 
-/** Returns the name of the profile that the AWS CLI would use. */
+/**
+ * Returns the name of the profile that version 2 of the AWS CLI would use. Version 1 prefers
+ * `AWS_DEFAULT_PROFILE`.
+ */
 export function profileName({ profile }: Identity): string {
-  return profile ?? (process.env['AWS_DEFAULT_PROFILE'] || process.env['AWS_PROFILE'] || 'default')
+  return profile ?? (process.env['AWS_PROFILE'] || process.env['AWS_DEFAULT_PROFILE'] || 'default')
 }
 
 /** Reads a profile's settings, which apply even if the keys come from the environment. */

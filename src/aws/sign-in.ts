@@ -137,9 +137,10 @@ export class SignIn {
       AWS_SESSION_TOKEN: sessionToken,
       AWS_CREDENTIAL_EXPIRATION: expiration?.toISOString(),
       AWS_CA_BUNDLE: env['AWS_CA_BUNDLE'] || profile['ca_bundle'],
-      AWS_USE_FIPS_ENDPOINT: env['AWS_USE_FIPS_ENDPOINT'] || profile['use_fips_endpoint'],
+      AWS_USE_FIPS_ENDPOINT:
+        env['AWS_USE_FIPS_ENDPOINT'] || onlyIfTrue(profile['use_fips_endpoint']),
       AWS_USE_DUALSTACK_ENDPOINT:
-        env['AWS_USE_DUALSTACK_ENDPOINT'] || profile['use_dualstack_endpoint'],
+        env['AWS_USE_DUALSTACK_ENDPOINT'] || onlyIfTrue(profile['use_dualstack_endpoint']),
       LOCKSTEP_SIGNED_IN: signedInMarker(scope, accessKeyId),
     }
   }
@@ -266,6 +267,11 @@ export class SignIn {
     if (/^\d{6}$/.test(code)) return code
     throw new LockstepError('AWS_SIGN_IN_FAILED', `the MFA code of ${device} must have six digits`)
   }
+}
+
+/** Drops a profile's `false`, which as a variable would override the `true` of a hook's own profile. */
+function onlyIfTrue(setting: string | undefined): string | undefined {
+  return setting?.toLowerCase() === 'true' ? setting : undefined
 }
 
 function sessionKey({ profile, roleArn, region, stsRegion = region }: AwsScope): string {
