@@ -50,10 +50,7 @@ export interface Aws {
    * @throws {LockstepError} one of the `AWS_` codes
    */
   fetchCallerArn(scope: AwsScope): Promise<string>
-  /**
-   * Returns the Regions that the account has enabled. If they can't be listed, returns all Regions
-   * of the partition that have CloudHSM.
-   */
+  /** Returns the Regions that the account has enabled, or none if they can't be listed. */
   listEnabledRegions(scope: AwsScope): Promise<readonly RegionName[]>
   /**
    * Tells whether the endpoint is lockstep's simulator.

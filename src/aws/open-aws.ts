@@ -11,7 +11,6 @@ import { AwsConnections } from './connections.js'
 import { awsError, timeoutSignal } from './errors.js'
 import { ListingCache } from './listing-cache.js'
 import { type AwsService, findEndpoint } from './profiles.js'
-import { regionsInPartition } from './regions.js'
 import { SignIn } from './sign-in.js'
 
 /**
@@ -112,7 +111,7 @@ class SdkAws implements Aws {
     } catch {
       // The permission to list Regions is optional, and the Account service runs in a single
       // Region, which may be down.
-      return regionsInPartition(scope.region)
+      return []
     }
   }
 

@@ -26,6 +26,7 @@ import {
   formatRegionFailures,
   type RegionFailure,
   requireCluster,
+  SilentOptInRegionError,
   searchProfiles,
 } from './discover.js'
 
@@ -123,7 +124,8 @@ async function listRegion(family: FamilyContext, region: RegionName): Promise<re
   if (!(clusters instanceof LockstepError)) return clusters
   if (clusters.code !== 'AWS_UNREACHABLE') throw clusters
   throw clusters.appendRemedy(
-    `To go on without that Region, add --skip ${region}, or for a sync, name the other clusters with --cluster.`,
+    rerunStep(family.io, 'If that Region is down, go on without it', { skip: region }) ??
+      'To go on without that Region, name the other clusters with --cluster, and no family.',
   )
 }
 
@@ -172,14 +174,16 @@ async function findBySelector(selector: ClusterSelector, skip: Skip): Promise<Fo
 
 /**
  * Leaves out the failures that a healthy setup meets at every search: a policy may deny the unused
- * Regions, and a private network may have no route to them.
+ * Regions, a private network may have no route to them, and a Region that the account has never
+ * enabled may be down for months.
  */
 function unexpectedFailures(failures: readonly RegionFailure[]): RegionFailure[] {
-  const unanswered = failures.filter(({ error }) => error.code === 'AWS_UNREACHABLE')
-  const withoutRoute = regionsOf(unanswered).length > MAX_REGIONS_DOWN ? unanswered : []
-  return failures.filter(
-    (failure) => failure.error.code !== 'AWS_DENIED' && !withoutRoute.includes(failure),
+  const suspects = failures.filter(
+    ({ error }) => error.code !== 'AWS_DENIED' && !(error instanceof SilentOptInRegionError),
   )
+  const unanswered = suspects.filter(({ error }) => error.code === 'AWS_UNREACHABLE')
+  const withoutRoute = regionsOf(unanswered).length > MAX_REGIONS_DOWN ? unanswered : []
+  return suspects.filter((failure) => !withoutRoute.includes(failure))
 }
 
 /**

@@ -1,7 +1,12 @@
 import { type Aws, type AwsScope, scopeKey } from '../aws/aws.js'
 import { type Backup, describeBackups, describeClusters } from '../aws/cloudhsm.js'
 import { mayBeDisabledRegion } from '../aws/errors.js'
-import { CLOUDHSM_REGIONS, regionsInPartition, resolveDefaultScope } from '../aws/regions.js'
+import {
+  CLOUDHSM_REGIONS,
+  OPT_IN_REGIONS,
+  regionsInPartition,
+  resolveDefaultScope,
+} from '../aws/regions.js'
 import { distinctBy, groupBy } from '../core/collections.js'
 import { catchExpected, hasCode, LockstepError, type Message } from '../core/errors/errors.js'
 import type { ClusterId, RegionName } from '../core/ids.js'
@@ -33,6 +38,9 @@ export interface RegionFailure {
   readonly region: RegionName
   readonly error: LockstepError
 }
+
+/** The error for an opt-in Region that doesn't answer, and that the account may never have enabled. */
+export class SilentOptInRegionError extends LockstepError {}
 
 /**
  * A clone whose origin, the cluster that it was cloned from, is unknown or lies outside the
@@ -186,7 +194,7 @@ export function formatRegionFailures(failures: readonly RegionFailure[]): Messag
   const causes = groupBy(failures, ({ region, error }) => {
     // AWS's words for one cause differ only in the Region that they name.
     const awsMessage = (error.cause as Error | undefined)?.message?.replaceAll(region, '')
-    return `${error.code} ${awsMessage ?? error.message}`
+    return `${error.code} ${error instanceof SilentOptInRegionError} ${awsMessage ?? error.message}`
   })
   return [...causes.values()].map(([{ error }, ...others]) => {
     if (others.length === 0) return error.text
@@ -212,7 +220,9 @@ async function searchAsIdentity(
   if (enabledRegions instanceof LockstepError)
     return [{ region: home.region, error: enabledRegions }]
 
-  const regions = [...new Set([...namedRegions, ...enabledRegions])].filter(
+  const isGuessing = search.regions === undefined && enabledRegions.length === 0
+  const otherRegions = isGuessing ? regionsInPartition(home.region) : enabledRegions
+  const regions = [...new Set([...namedRegions, ...otherRegions])].filter(
     (region) => !search.excludedRegions?.includes(region),
   )
   // Assume the role in the home Region, since there may be no route to the STS of a Region that is
@@ -221,9 +231,22 @@ async function searchAsIdentity(
   const listings = await Promise.all(
     regions.map((region) => listRegion(aws, { ...identity, region })),
   )
-  return listings.filter(
-    (listing) => namedRegions.includes(listing.region) || !isUnavailable(listing),
+  return listings.flatMap((listing) => {
+    if (namedRegions.includes(listing.region)) return listing
+    if (isUnavailable(listing)) return []
+    return isGuessing ? markIfSilentOptIn(listing) : listing
+  })
+}
+
+/** Gives an opt-in Region that doesn't answer a `SilentOptInRegionError`. */
+function markIfSilentOptIn(listing: RegionListing): RegionListing {
+  const { region, clusters, error } = listing
+  if (clusters || error?.code !== 'AWS_UNREACHABLE' || !OPT_IN_REGIONS.includes(region))
+    return listing
+  const text = error.text.withDetails(
+    "Your account may not have enabled that Region. lockstep can't tell, since its call of account:ListRegions has failed.",
   )
+  return { region, error: new SilentOptInRegionError(error.code, text, error.remedy, error.cause) }
 }
 
 /** Lists a Region's clusters, and its backups if any cluster was created from one. */

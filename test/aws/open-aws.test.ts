@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globa
 import nock from 'nock'
 import type { Aws, AwsScope } from '../../src/aws/aws.js'
 import { describeClusters } from '../../src/aws/cloudhsm.js'
-import { isTransient } from '../../src/aws/errors.js'
+import { describeCredentialSource, isTransient } from '../../src/aws/errors.js'
 import { openAws } from '../../src/aws/open-aws.js'
 import { findEndpoint } from '../../src/aws/profiles.js'
 import { proxyFor } from '../../src/aws/proxy.js'
@@ -97,6 +97,16 @@ describe('signing in', () => {
     process.env['AWS_PROFILE'] = 'keys'
     expect(await accessKeyIdFor(EU)).toBe('ENVIRONMENT')
     expect(await accessKeyIdFor({ ...EU, profile: 'keys' })).toBe('PROFILE')
+  })
+
+  test.each([
+    ['keys', 'PROFILE', 'AWS_PROFILE'],
+    ['', 'OTHER', 'AWS_DEFAULT_PROFILE'],
+  ])('beside AWS_DEFAULT_PROFILE, AWS_PROFILE=%s signs in as %s', async (AWS_PROFILE, id, variable) => {
+    await home.configure(KEYS, KEYS.replace('keys]', 'other]').replace('PROFILE', 'OTHER'))
+    Object.assign(process.env, { AWS_ACCESS_KEY_ID: '', AWS_DEFAULT_PROFILE: 'other', AWS_PROFILE })
+    expect(await accessKeyIdFor(EU)).toBe(id)
+    expect(describeCredentialSource(EU)).toContain(`The variable ${variable} `)
   })
 
   test.each([
@@ -315,6 +325,14 @@ describe('the credentials of a hook', () => {
     expect(await aws.variablesForHook(scope)).toHaveProperty(variable, 'false')
   })
 
+  test("a hook doesn't get the profile's false, which would override its own profile", async () => {
+    await home.configure(KEYS, 'use_fips_endpoint = false', 'use_dualstack_endpoint = false')
+    expect(await aws.variablesForHook({ ...EU, profile: 'keys' })).toMatchObject({
+      AWS_USE_FIPS_ENDPOINT: undefined,
+      AWS_USE_DUALSTACK_ENDPOINT: undefined,
+    })
+  })
+
   test.each([
     ['lockstep.yaml', { profile: 'mfa' }],
     ['AWS_PROFILE', {}],
@@ -441,10 +459,12 @@ describe('endpoints', () => {
     nock(/account/)
       .post('/listRegions')
       .reply(403, {})
-    expect(await aws.listEnabledRegions(at('us-gov-east-1'))).toEqual([
-      'us-gov-east-1',
-      'us-gov-west-1',
-    ])
+    nock(/cloudhsmv2/)
+      .persist()
+      .post('/')
+      .reply(200, { Clusters: [] })
+    const { searched } = await discoverClusters(aws, { scopes: [at('us-gov-east-1')] })
+    expect(searched).toEqual(['us-gov-east-1', 'us-gov-west-1'])
   })
 
   test("an endpoint is the simulator only if it says so, and one that doesn't answer is an error", async () => {

@@ -291,6 +291,49 @@ describe('a search for clones', () => {
   })
 })
 
+describe("an opt-in Region that doesn't answer", () => {
+  const SILENT = { 'me-south-1': DOWN, 'me-central-1': DOWN }
+  const UNLISTED = { listsRegions: false }
+
+  test('only warns if the enabled Regions are unknown, and names the permission', async () => {
+    serveFixture(undefined, SILENT, UNLISTED)
+    expect(letters((await chooseClusters(selectorFor())).clusters)).toBe('ab')
+    expect(io.warnings).toEqual([expect.stringMatching(/me-central-1.*account:ListRegions/s)])
+  })
+
+  test("doesn't make a clone's lost Region look like a missing route", async () => {
+    serveFixture(undefined, { ...SILENT, 'eu-west-1': DOWN }, UNLISTED)
+    const { remedy } = await errorOf(chooseClusters(selectorFor()))
+    expect(stepText(remedy)).toContain('add --skip eu-west-1.')
+    expect(io.warnings.find((warning) => warning.includes('eu-west-1'))).not.toContain('me-')
+  })
+
+  test('stops the search if the account has enabled it', async () => {
+    serveFixture(undefined, SILENT)
+    expect((await errorOf(chooseClusters(selectorFor()))).code).toBe('AWS_UNREACHABLE')
+    expect(io.warnings.join()).not.toContain('ListRegions')
+  })
+
+  test.each([
+    ['is the default Region', { AWS_REGION: 'me-south-1' }, {}],
+    ['is named by --region', {}, { regions: [US.region, at('me-south-1').region] }],
+    ['is searched by an init without --cluster', {}, { mustSearchEverywhere: true }],
+  ])('stops the search if it %s', async (_, variables, selector) => {
+    Object.assign(process.env, variables)
+    serveFixture(undefined, SILENT, UNLISTED)
+    const { code } = await errorOf(chooseClusters({ ...selectorFor(), ...selector }))
+    expect(code).toBe('AWS_UNREACHABLE')
+  })
+
+  test.each([
+    ['it is throttled instead', THROTTLED],
+    ["only its backups don't answer", { ...coldClone(), backupsError: DOWN.error }],
+  ])('stops the search if %s', async (_, answer) => {
+    serveFixture(undefined, { 'me-south-1': answer }, UNLISTED)
+    expect((await errorOf(chooseClusters(selectorFor()))).message).toContain('me-south-1')
+  })
+})
+
 function configureProfiles(...names: string[]) {
   return home.configure(
     ...names.map((name) => `[profile ${name}]\naws_access_key_id = A\naws_secret_access_key = B`),

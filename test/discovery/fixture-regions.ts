@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Backup, Cluster } from '@aws-sdk/client-cloudhsm-v2'
 import nock from 'nock'
+import { CLOUDHSM_REGIONS } from '../../src/aws/regions.js'
 import { projectPath } from '../harness/project.js'
 
 /** What one Region answers. `error` is the name of its error for all calls. */
@@ -15,11 +16,13 @@ interface RegionFixture {
 /**
  * Mocks AWS with a case of fixtures/aws, whose Regions become the account's enabled Regions.
  * @param changes what to replace or add in each Region's responses
+ * @param listsRegions if false, `ListRegions` is denied, and every other Region answers too
  * @returns a set to which each Region is added when it's called
  */
 export function serveFixture(
   name = 'two-regions-one-family',
   changes: Record<string, RegionFixture> = {},
+  { listsRegions } = { listsRegions: true },
 ): Set<string> {
   const regions = readFixture(name)
   const names = Object.keys({ ...regions, ...changes })
@@ -27,8 +30,8 @@ export function serveFixture(
   nock(/account/)
     .persist()
     .post('/listRegions')
-    .reply(200, { Regions: names.map((RegionName) => ({ RegionName })) })
-  for (const region of names) {
+    .reply(listsRegions ? 200 : 403, { Regions: names.map((RegionName) => ({ RegionName })) })
+  for (const region of listsRegions ? names : CLOUDHSM_REGIONS) {
     const {
       Clusters = [],
       Backups = [],
