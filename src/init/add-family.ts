@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { isMap, parseDocument, stringify } from 'yaml'
-import { LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
+import { LockstepError, Message, throwIfInterrupted } from '../core/errors/errors.js'
 import {
   type Cluster,
   flagsForClones,
@@ -106,7 +106,22 @@ export async function addFamily(
   await check?.(settings)
   throwIfInterrupted(search.io.signal)
   await writeFileAtomically(path, text, isNewFile ? { mode: 0o644, exclusive: true } : {})
+  warnOfNarrowSearch(search, path)
   return { path, isNewFile, name, clusters: [...chosen.clusters, ...chosen.cold] }
+}
+
+/**
+ * Warns after a single `--region`, which people add out of habit, as to every `aws` command. Several
+ * values of `--cluster` turn the search off.
+ */
+function warnOfNarrowSearch({ io, regions = [], refs }: ClusterSelector, path: string): void {
+  if (new Set(regions).size !== 1 || refs.length > 1) return
+  const searched = new Set([...regions, ...refs.flatMap(({ region }) => region ?? [])])
+  const message = new Message(
+    `lockstep has searched only ${formatList([...searched])}, so rotations miss any clone elsewhere`,
+    `To search everywhere, delete the family from ${path}, and run init without --region.`,
+  )
+  io.report({ type: 'warning', message })
 }
 
 /** Returns the error for a new family without `--user`, which would make the file invalid. */

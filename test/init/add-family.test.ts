@@ -9,7 +9,7 @@ import { readSettingsFile } from '../../src/family/settings/settings-file.js'
 import { addFamily } from '../../src/init/add-family.js'
 import { errorOf } from '../assertions/errors.js'
 import { expectScreen } from '../assertions/screens.js'
-import { useAwsEnvironment } from '../aws/stand-ins.js'
+import { at, useAwsEnvironment } from '../aws/stand-ins.js'
 import { coldClone, serveFixture } from '../discovery/fixture-regions.js'
 import { RecordingIo } from '../harness/io.js'
 
@@ -41,6 +41,18 @@ describe('init', () => {
   test('a new file has the source, its clones and a state in Secrets Manager', async () => {
     await addFamily(namedClusters(), { name: 'payments', users: ['app_crypto'], file })
     expectScreen('init.yaml', await readFile(file, 'utf8'))
+  })
+
+  test.each([
+    ['one --region', ['us-east-1'], [], ['us-east-1']],
+    ['one --region and a cluster elsewhere', ['us-east-1'], [B], ['us-east-1 and eu-west-1']],
+    ['one --region and two clusters', ['us-east-1'], [A, B], []],
+    ['two values of --region', ['us-east-1', 'eu-west-1'], [], []],
+    ['no --region', undefined, [], []],
+  ])('with %s, it warns only if that has narrowed a search', async (_, names, refs, searched) => {
+    const regions = names?.map((name) => at(name).region)
+    await addFamily({ ...namedClusters(...refs), regions }, { name: 'added', users: ['app'], file })
+    expect(io.warnings.map((text) => /searched only (.*), so/.exec(text)?.[1])).toEqual(searched)
   })
 
   test('an existing file keeps its text, and its defaults apply to the new family', async () => {
