@@ -3,7 +3,7 @@ import { copyFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
-import { type Message, throwIfInterrupted } from '../core/errors/errors.js'
+import { LockstepError, Message, throwIfInterrupted } from '../core/errors/errors.js'
 import { formatCluster } from '../core/model/cluster.js'
 import { describeSingleHsm } from '../core/model/cluster-health.js'
 import { Skip } from '../core/model/skip.js'
@@ -64,13 +64,15 @@ export interface ConfigResult extends Omit<GeneratedConfig, 'warnings'> {
  * Generates the merged client config for a family or for named clusters, and writes it to `out`. A
  * new config takes its certificates and server IDs from the host's config. An existing file keeps
  * its own certificates and server IDs, as well as its owner, mode and indentation.
- * @throws {LockstepError} `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`, and those of `chooseClusters`
+ * @throws {LockstepError} `USAGE`, `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`, and those of
+ *   `chooseClusters`
  */
 export async function writeConfig(
   selection: FamilyContext | ClusterSelector,
   request: ConfigRequest,
 ): Promise<ConfigResult> {
   const { out, check } = request
+  if (out !== undefined) requireNoLibraryConfig(out)
   const oldText = out !== undefined && existsSync(out) ? await readText(out) : ''
   const existingConfig = out !== undefined && oldText !== '' ? parseHostConfig(out, oldText) : null
   const generated = await generateForRequest(selection, request, existingConfig)
@@ -96,6 +98,24 @@ export async function writeConfig(
   const backup = existingConfig && (await backUp(out))
   await writeFileAtomically(out, newText)
   return { ...result, diff, changed: true, backup }
+}
+
+/**
+ * Refuses the config of an application's library. It has CloudHSM CLI's format, so only its name
+ * tells it apart. To PKCS #11, each cluster that a merge adds would be another slot.
+ * Source of the tools' names: AWS CloudHSM User Guide, "Client SDK 5 configure tool".
+ */
+function requireNoLibraryConfig(path: string): void {
+  const library = /^cloudhsm-(pkcs11|jce|dyn|ksp)\.cfg$/.exec(basename(path))?.[1]
+  if (library === undefined) return
+  throw new LockstepError(
+    'USAGE',
+    new Message(
+      `${basename(path)} is the config of an application's library`,
+      "A merged config would give that application the other Regions' clusters too.",
+    ),
+    `Update it with AWS's configure-${library} instead.`,
+  )
 }
 
 /** Chooses the clusters, the utility and the base config, and generates the merged config. */

@@ -9,6 +9,7 @@ import { parseClusterRef } from '../../src/core/model/cluster.js'
 import type { ClusterSelector } from '../../src/discovery/choose-clusters.js'
 import { openFamily } from '../../src/family/context/family.js'
 import { parseSettings } from '../../src/family/settings/settings-file.js'
+import { errorOf } from '../assertions/errors.js'
 import { expectScreen, textOf } from '../assertions/screens.js'
 import { useAwsEnvironment } from '../aws/stand-ins.js'
 import { readFixture, serveFixture } from '../discovery/fixture-regions.js'
@@ -45,6 +46,24 @@ describe('config generate', () => {
     expectScreen('config-generate.txt', renderConfig(result, 'my merged.cfg'))
     expect((await readFile(out, 'utf8')).match(/"10\.[\d.]+"/g)).toHaveLength(5)
     expect(await writeConfig(family(), { out })).toMatchObject({ diff: '', changed: false })
+  })
+
+  test.each([
+    'pkcs11',
+    'jce',
+    'dyn',
+    'ksp',
+  ])("cloudhsm-%s.cfg is refused with AWS's tool for it, but can be the base", async (library) => {
+    serveFixture()
+    const path = home.path(`cloudhsm-${library}.cfg`)
+    const text = '{"clusters": [{"type": "hsm1", "cluster": {"hsm_ca_file": "ca", "servers": []}}]}'
+    await writeFile(path, text)
+    const { code, remedy } = await errorOf(writeConfig(family(), { out: path }))
+    expect(code).toBe('USAGE')
+    expect(remedy?.instruction).toContain(`configure-${library}`)
+    const out = home.path(`from-${library}.cfg`)
+    expect((await writeConfig(family(), { base: path, out })).changed).toBe(true)
+    expect(await readFile(path, 'utf8')).toBe(text)
   })
 
   test("the command that tries the host's own file has no --config", async () => {
