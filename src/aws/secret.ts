@@ -208,13 +208,9 @@ export class AwsSecret {
 
   /**
    * Returns an AWS CLI command for this secret, such as `restore-secret`, for use in a remedy.
-   * @param options.region a Region to use instead of the secret's own, for a replica
-   * @param options.value the `--secret-string`
+   * @param region a Region to use instead of the secret's own, for a replica
    */
-  awsCommand(
-    command: string,
-    { region = this.scope.region as string, value = '' } = {},
-  ): ExternalCommand {
+  awsCommand(command: string, region: string = this.scope.region): ExternalCommand {
     // The AWS CLI doesn't assume the role, so a plain name would refer to a secret in the person's
     // own account. Use the ARN instead.
     const role = parseArn(this.name) ? null : parseArn(this.scope.roleArn)
@@ -223,7 +219,6 @@ export class AwsSecret {
       : this.name
     const args = [command, '--region', region, '--secret-id', id]
     if (this.scope.profile) args.push('--profile', this.scope.profile)
-    if (value) args.push('--secret-string', value)
     return ExternalCommand.of('aws secretsmanager', ...args.map(shellQuote))
   }
 
@@ -232,9 +227,7 @@ export class AwsSecret {
    * secrets.
    */
   promoteReplicasCommand(regions: readonly string[]): ExternalCommand {
-    const commands = regions.map((region) =>
-      this.awsCommand('stop-replication-to-replica', { region }),
-    )
+    const commands = regions.map((region) => this.awsCommand('stop-replication-to-replica', region))
     return ExternalCommand.of(commands.map(({ text }) => text).join(' && '))
   }
 

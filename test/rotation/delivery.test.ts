@@ -38,16 +38,20 @@ describe('secrets as people have them', () => {
     const { code, remedy } = await errorOf(world.change('rotate', { confirm: async () => false }))
     expect(code).toBe('SECRET_UNUSABLE')
     expect(stepText(remedy)).toEqual(expect.stringContaining('applications.md'))
-    const { findings } = await world.run((family) => checkFamily(family))
+    const { findings, next } = await world.run((family) => checkFamily(family))
+    expect(stepText(remedy) + stepText(next)).not.toContain('put-secret-value')
     expect(findings.map((finding) => finding.code)).toContain(code)
   })
 
-  test("a placeholder gets AWS's command that empties it, and is then filled", async () => {
-    const world = worldWithSecret('CHANGE_ME')
-    const { remedy } = await errorOf(world.change('rotate'))
-    const [, empty = ''] =
-      /put-secret-value .* --secret-string '(.*)'$/.exec(commandsIn(remedy).join()) ?? []
-    for (const region of ALL) world.cloud.write(region, world.secretOf(), empty)
+  test.each([
+    'CHANGE_ME',
+    '{"username": "app_crypto", "password": "x"}',
+  ])('the placeholder %s gets a sentence without a command, and is filled once empty', async (text) => {
+    const world = worldWithSecret(text)
+    const { message, remedy } = await errorOf(world.change('rotate'))
+    expect(message).toContain('set it to {}')
+    expect(commandsIn(remedy)).toEqual([])
+    for (const region of ALL) world.cloud.write(region, world.secretOf(), '{}')
     await world.change('rotate')
     expect(world.acceptsPublished(EU)).toBe(true)
   })

@@ -22,15 +22,10 @@ import {
   credentialFor,
   includesCredential,
 } from './credentials.js'
-import {
-  APPLICATION_FORMAT,
-  OtherUserError,
-  type SecretFormat,
-  SecretInUseError,
-} from './secret-text.js'
+import { APPLICATION_FORMAT, OtherUserError, type SecretFormat } from './secret-text.js'
 
 const OTHER_FORM_REMEDY =
-  'To keep its form, remove "secret" from lockstep.yaml, and let after-change write it with "password get". The recipe is "A secret of another form" in docs/applications.md.'
+  'To keep its form, remove "secret" from lockstep.yaml, and follow "A secret of another form" in docs/applications.md.'
 
 /** A secret that lockstep.yaml names, not yet read. `format` is set only for an admin's secret. */
 interface NamedSecret {
@@ -135,11 +130,7 @@ export class PublishedSecret {
     } catch (error) {
       if (!hasCode(error, 'SECRET_UNUSABLE') || this.format !== APPLICATION_FORMAT) throw error
       if (error instanceof OtherUserError) throw error
-      if (error instanceof SecretInUseError) throw error.appendRemedy(OTHER_FORM_REMEDY)
-      throw (error as LockstepError).appendRemedy({
-        instruction: `${OTHER_FORM_REMEDY} If it's only a placeholder that no application reads, empty it, and lockstep fills it:`,
-        command: this.secret.awsCommand('put-secret-value', { value: '{}' }),
-      })
+      throw (error as LockstepError).appendRemedy(OTHER_FORM_REMEDY)
     }
   }
 

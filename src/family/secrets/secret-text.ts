@@ -3,7 +3,7 @@
 
 import { type JSONPath, visit } from 'jsonc-parser'
 import { groupBy } from '../../core/collections.js'
-import { LockstepError } from '../../core/errors/errors.js'
+import { LockstepError, Message } from '../../core/errors/errors.js'
 import { type HsmUserRef, sameName } from '../../core/model/hsm-user.js'
 import {
   CREDENTIAL_KEYS,
@@ -16,14 +16,12 @@ import { encodingsOf, percentEncode, rememberPassword } from '../../core/text/re
 import { Secret } from '../../core/text/secret.js'
 import { tryOrNull } from '../../core/try-or-null.js'
 
-/**
- * The error for an unusable secret that does have a credential. Applications probably read it, so
- * no remedy may suggest emptying it.
- */
-export class SecretInUseError extends LockstepError {}
-
 /** The error for a secret of another user. It may be another family's, so no remedy may write it. */
 export class OtherUserError extends LockstepError {}
+
+/** This advice has no command, since pasting one would also empty a secret that is in use. */
+const IF_PLACEHOLDER =
+  "If it's a placeholder that nothing reads, set it to {} for lockstep to fill."
 
 /** Keys that mean a user, such as `username`, `db_user` or `cuName`. */
 const USER_KEY = /(user|login|(^|[_.-])cu)[_.-]?(name|id)?$/i
@@ -126,12 +124,12 @@ export function parseSecretText(
     (pair) => userNamed(pair.name) && !pair.password.endsWith(password.reveal()),
   )
   if (isAmbiguous)
-    throw new SecretInUseError(
-      'SECRET_UNUSABLE',
-      `${label} has two different passwords of the user`,
-    )
+    throw new LockstepError('SECRET_UNUSABLE', `${label} has two different passwords of the user`)
   if (isValidHsmPassword(password)) return { user, password }
-  throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)
+  throw new LockstepError(
+    'SECRET_UNUSABLE',
+    new Message(`${label} has a password that no HSM could have`, IF_PLACEHOLDER),
+  )
 }
 
 /**
@@ -351,8 +349,11 @@ function noCredentialError(
   if (!hasCredential) {
     return new LockstepError(
       'SECRET_UNUSABLE',
-      `${label} has no username and password, or PIN`,
-      `lockstep understands {"username": "${name}", "password": "..."} and ${name}:PASSWORD.`,
+      new Message(
+        `${label} has no username and password, or PIN`,
+        `lockstep understands {"username": "${name}", "password": "..."} and ${name}:PASSWORD.`,
+        IF_PLACEHOLDER,
+      ),
     )
   }
   // The secret's own user isn't shown, since that could be a misplaced password.
