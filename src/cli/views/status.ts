@@ -101,7 +101,7 @@ export function renderStatus(
       ...listPlainLines(families, (status) => [
         // The state doesn't say what went wrong in a stage that was undone.
         isPausedOutsideOutage(status) &&
-          "The run's log says why it paused, and has the output of any hook.",
+          "The run's log or terminal says why it paused, and has the output of any hook.",
       ]),
     ],
     renderSteps(...stepsOfUrgentFamilies(worstLast(families))),
@@ -131,11 +131,10 @@ function subjectOf(families: readonly Status[]): string {
   return families.length === 1 ? `${families[0]?.family} is` : `${families.length} families are`
 }
 
-/** Sorts the families by their state, with the current ones first. A lost Region counts as behind. */
+/** Sorts the families by their state, with the current ones first, and those that are failed over last. */
 function worstLast(families: readonly StatusWithStep[]): StatusWithStep[] {
   const states = ['current', ...STATES_WORST_FIRST.toReversed()]
-  const rankOf = ({ state, outage }: Status) =>
-    Math.max(states.indexOf(state), outage ? states.indexOf('behind') : 0)
+  const rankOf = ({ state, outage }: Status) => states.indexOf(state) + (outage ? states.length : 0)
   return families.toSorted((a, b) => rankOf(a) - rankOf(b))
 }
 

@@ -133,17 +133,22 @@ function arrange(chosen: readonly Candidate[], candidates: readonly Candidate[])
       (isForOutage(candidate.step) &&
         chosen.some(({ step }) => kindOf(step) === kindOf(candidate.step))),
   )
-  const mergesResumes = canResumeAll(candidates.map(({ step }) => step))
+  const mergesResumes = canResumeAll(candidates)
   const steps = sortByUrgency(shown).map((step) => (mergesResumes && asResumeOfAll(step)) || step)
   return shareAlternatives(withoutRepeats(steps))
 }
 
 /**
- * Tells whether one resume should serve several families. In an outage, it would also stop the last
- * Region of a family that has failed over.
+ * Tells whether one resume should serve several families. An urgent one must not also end the pause
+ * of a family that can wait, whatever that family's own step is. In an outage, it would also stop
+ * the last Region of a family that has failed over.
  */
-function canResumeAll(steps: readonly Step[]): boolean {
-  return steps.filter(asResumeOfAll).length > 1 && !steps.some(isForOutage)
+function canResumeAll(candidates: readonly Candidate[]): boolean {
+  if (candidates.some(({ step }) => isForOutage(step))) return false
+  const resumes = candidates.filter(({ step }) => asResumeOfAll(step))
+  const waiting = candidates.filter(({ urgency }) => urgency === 'can-wait')
+  const urgencies = new Set([...resumes, ...waiting].map(({ urgency }) => urgency))
+  return resumes.length > 1 && urgencies.size === 1
 }
 
 /** Returns the most urgent steps first. Among equally urgent ones, each kind stays together. */

@@ -44,6 +44,11 @@ const SITUATIONS = {
   ...CAN_WAIT,
   ...URGENT,
   healthy: [WARM],
+  'paused, with a key missing': [
+    WARM,
+    (world) => world.change('rotate', { pauseBefore: EU }),
+    makeKeyInSource,
+  ],
   'with a half-started spare': [[...WARM, ...COLD], lose, failOver, addSpareHsm],
 } satisfies Record<string, Situation>
 
@@ -117,6 +122,28 @@ describe.each(['status', 'check'] as const)('%s', (command) => {
     ])
   })
 
+  test.each<Name>([
+    'paused on purpose',
+    'paused, with a key missing',
+  ])('an urgent resume leaves out a family that is %s', async (paused) => {
+    expect(commandsIn(await screenOf(paused, 'stopped by a hook'))).toEqual([
+      'lockstep rotate resume b',
+      'lockstep rotate rollback b',
+    ])
+    expect(commandsIn(await screenOf(paused, 'stopped by a hook', 'stopped by a hook'))).toEqual([
+      'lockstep rotate resume c',
+      'lockstep rotate resume b',
+      'lockstep rotate rollback c',
+    ])
+  })
+
+  test('still resumes all beside a family that is healthy, overdue or refused', async () => {
+    for (const other of ['healthy', 'overdue', 'refused'] as const) {
+      const screen = await screenOf('stopped by a hook', 'stopped by a hook', other)
+      expect(commandsIn(screen)[0]).toBe('lockstep rotate resume --all')
+    }
+  })
+
   test('has one step if no family is urgent, and none if all are healthy', async () => {
     expect(commandsIn(await screenOf('overdue', 'overdue', 'healthy'))).toEqual([
       'lockstep rotate start b',
@@ -130,9 +157,19 @@ describe.each(['status', 'check'] as const)('%s', (command) => {
   })
 })
 
-test("status prefers a failback to another family's overdue rotation", async () => {
-  const statuses = (await reportsOn('in a drill', 'overdue')).map(({ status }) => status)
-  expect(commandsIn(renderStatus(statuses))).toEqual(['lockstep dr failback --all'])
+test.each<Name>([
+  'overdue',
+  'lost, without a standby',
+])('status prefers a failback to the step of a family that is %s', async (other) => {
+  const statuses = (await reportsOn('failed over', other)).map(({ status }) => status)
+  for (const ordered of [statuses, statuses.toReversed()])
+    expect(commandsIn(renderStatus(ordered))).toEqual(['lockstep dr failback --all'])
+})
+
+test('after a change, a stopped family and a paused one still get one resume', async () => {
+  const reports = await reportsOn('paused on purpose', 'stopped by a hook')
+  const steps = stepsOfWorstFamily(reports.map(({ status }) => status))
+  expect(steps.flatMap(commandsIn)).toEqual(['lockstep rotate resume --all'])
 })
 
 test.each<[Name, Name, string]>([
@@ -174,6 +211,10 @@ function lose(world: World): void {
 
 function failOver(world: World) {
   return world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+}
+
+function makeKeyInSource(world: World): void {
+  world.hsms.makeKey(US, 'new')
 }
 
 function refuse(world: World): void {
