@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { listenOnLoopback } from '../aws/stand-ins.js'
-import { useDrillFleet } from '../commands/drill-fleet.js'
+import { SETTINGS, useDrillFleet } from '../commands/drill-fleet.js'
 import { run } from '../harness/in-process-command.js'
 import { runLockstep } from '../harness/lockstep.js'
 import { startLockstepInTerminal } from './terminal.js'
@@ -58,6 +58,44 @@ describe('a typo', () => {
   })
 })
 
+describe('flags before the command', () => {
+  const ALIAS = ['--file', 'missing.yaml', '--profile', 'prod']
+
+  test('a global flag applies, unless a pasted step replaces it', async () => {
+    const line = ['--file', 'missing.yaml', '--json', 'status', 'payments']
+    expect((await runLockstep(line, { env })).stdout).toContain("can't read missing.yaml")
+    const pasted = await runLockstep([...line, '--file', env.LOCKSTEP_FILE], { env })
+    expect(JSON.parse(pasted.stdout).families).toMatchObject([{ family: 'payments' }])
+  })
+
+  test.each([
+    ['--help', 'GET STARTED'],
+    ['help dr', 'dr failback'],
+    ['rotate', 'rotate resume'],
+    ['selftest -h', 'disposable'],
+    ['--version', 'cloudhsm-lockstep/'],
+    ['autocomplete script bash', 'LOCKSTEP_AC_BASH_SETUP_PATH'],
+  ])('"%s" works under an alias', async (line, text) => {
+    const result = await runLockstep([...ALIAS, ...line.split(' ')], { env: { HOME: fleet.dir } })
+    expect(result).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(text) })
+  })
+
+  test.each([
+    ['--profile status', 'missing command'],
+    ['--profile hunter22', 'missing command'],
+    ['--json hunter22', 'unknown command'],
+    ['--password hunter22 status', 'Put the command first'],
+    ['--yes rotate start payments', 'Put the command first'],
+    ['rotate --yes rollback', 'Put a subcommand right after'],
+  ])('"%s" exits with 2, starts nothing, and repeats no value', async (line, text) => {
+    const { exitCode, stdout, stderr } = await runLockstep(line.split(' '), { env })
+    expect(exitCode).toBe(2)
+    expect(stdout + stderr).toContain(text)
+    expect(stdout + stderr).not.toMatch(/hunter22|rotate start/)
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+})
+
 describe('words that name no command', () => {
   test.each([
     'rotate --all --due --yes',
@@ -82,6 +120,23 @@ describe('words that name no command', () => {
       exitCode: 0,
       stdout: expect.stringContaining(text),
     })
+  })
+})
+
+describe('while a Region is lost', () => {
+  test.each([
+    ['users list payments', 'lockstep users list payments --skip us-east-1'],
+    ['config generate payments', 'lockstep config generate payments --skip us-east-1'],
+    ['users sync payments --user app_crypto --from eu-west-1', 'with --cluster'],
+    ['dr failover payments', 'lockstep status payments'],
+  ])('"%s" gets a remedy that fits it', async (line, remedy) => {
+    const LOCKSTEP_FILE = join(fleet.dir, 'only-payments.yaml')
+    await writeFile(LOCKSTEP_FILE, SETTINGS.replace(/ {2}broken:.*/s, ''))
+    await fleet.fault('region-lost', '--region', 'us-east-1', '--fast')
+    const { stderr } = await runLockstep(line.split(' '), {
+      env: { ...env, LOCKSTEP_FILE, AWS_MAX_ATTEMPTS: '1' },
+    }).finally(() => fleet.fault('region-lost', '--region', 'us-east-1', '--off'))
+    expect(stderr).toContain(remedy)
   })
 })
 

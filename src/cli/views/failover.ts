@@ -2,12 +2,14 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { groupBy } from '../../core/collections.js'
+import type { RegionName } from '../../core/ids.js'
 import type { Step } from '../../core/steps/step.js'
 import { formatDay, formatList, pluralize } from '../../core/text/format.js'
 import type { FailbackResult } from '../../dr/failback/failback.js'
 import { followUpSteps } from '../../dr/failback/follow-ups.js'
 import type { FailoverResult } from '../../dr/failover/failover-result.js'
-import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
+import { type RemainingRegion, wasCold } from '../../dr/failover/remaining-region.js'
+import { FailoverCommand } from '../../family/next-step/widen-failovers.js'
 import type { Condition } from '../../family/regions/condition.js'
 import type { FailedResult } from '../../family/results/command-result.js'
 import { isAboutKeys, readinessOf } from '../../family/results/findings.js'
@@ -52,12 +54,12 @@ export function failoverView(verbose = false): ResultView<FailoverResult> {
         )
         .join(', '),
     ],
-    problems({ family, findings, error, next, regions }) {
+    problems({ findings, error, next, regions }) {
       const otherFindings = findings.filter(({ code }) => code !== error?.code)
       return [
         ...(error ? [errorProblem(error)] : []),
         ...problemsOf(otherFindings, next, verbose),
-        ...warnings(...describeRestoredKeys(family, regions)),
+        ...warnings(...describeRestoredKeys(regions)),
       ]
     },
     firstSteps: (failovers) => [
@@ -70,8 +72,9 @@ export function failoverView(verbose = false): ResultView<FailoverResult> {
             (code === 'BEHIND' && severity === 'note' && remedy) || [],
         ),
       ]),
-      ...stepsToStartApplications(failovers.filter(({ isDryRun }) => !isDryRun)),
+      ...stepsBeforeTraffic(failovers, (failover, region) => !awaitsHsm(failover, region)),
     ],
+    lastSteps: (failovers) => stepsBeforeTraffic(failovers, awaitsHsm),
   }
 }
 
@@ -171,21 +174,36 @@ function describeRemainingKeys({ regions }: FailoverResult): string {
 }
 
 /** If several Regions work, returns a sentence about the keys of each one that was cold. */
-function describeRestoredKeys(family: string, regions: readonly RemainingRegion[]): string[] {
+function describeRestoredKeys(regions: readonly RemainingRegion[]): string[] {
   const working = regions.filter(({ works }) => works)
   if (working.length < 2) return []
-  const warm = working.find((remaining) => !wasCold(remaining))?.region
   return working.filter(wasCold).map((restored) => {
     const keys = restored.keys === null ? 'its keys' : pluralize(restored.keys, 'key')
-    const origin = `${restored.region} has ${keys} from ${describeBackup(restored)}`
-    if (warm === undefined) return origin
-    // CMU can neither count keys nor copy them.
-    const task =
-      restored.keys === null
-        ? `copy any newer keys from ${warm}`
-        : `run "keys sync ${family} --from ${warm} --to ${restored.region}"`
-    return `${origin}. Before it gets traffic, ${task}.`
+    return `${restored.region} has ${keys} from ${describeBackup(restored)}`
   })
+}
+
+/** Returns the steps that get the matching Regions ready: first their keys, then their applications. */
+function stepsBeforeTraffic(
+  failovers: readonly FailoverResult[],
+  matches: (failover: FailoverResult, region: RegionName) => boolean,
+): Step[] {
+  const narrowed = failovers.map((failover) => ({
+    ...failover,
+    regions: failover.regions.filter(({ region }) => matches(failover, region)),
+  }))
+  return [
+    ...narrowed.flatMap(({ regions, keySyncs }) =>
+      regions.flatMap(({ region }) => keySyncs.get(region) ?? []),
+    ),
+    ...stepsToStartApplications(narrowed.filter(({ isDryRun }) => !isDryRun)),
+  ]
+}
+
+/** Tells whether a Region's sync must follow the family's next step, which gives it another HSM. */
+function awaitsHsm({ next, keySyncs }: FailoverResult, region: RegionName): boolean {
+  const start = next?.command instanceof FailoverCommand && next.command.flags['start']
+  return keySyncs.has(region) && Array.isArray(start) && start.includes(region)
 }
 
 /**
@@ -204,10 +222,6 @@ function stepsToStartApplications(failovers: readonly FailoverResult[]): Step[] 
   return [...groupBy(toStart, ({ region }) => region)].map(([region, group]) => ({
     instruction: `Start any stopped applications of ${formatList(group.map(({ family }) => family))} in ${region} before it gets traffic`,
   }))
-}
-
-function wasCold({ findings }: RemainingRegion): boolean {
-  return findings.some(({ code }) => code === 'STARTED')
 }
 
 function describeBackup({ started, backupAt }: RemainingRegion): string {

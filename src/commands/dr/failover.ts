@@ -20,7 +20,7 @@ import { haveLostDifferentRegions } from '../../family/next-step/widen-failovers
 export default class DrFailover extends ChangeCommand {
   static override summary = 'Go on without a lost Region, and repair the others.'
   static override description =
-    'It logs in to each remaining Region with the password that applications use there, and tells you where you can move your traffic. It changes HSMs only if a Region needs a repair, or if you add --start. Keys that only the lost Region has stay unavailable. Until you fail back, scheduled rotations do nothing, and other commands leave the lost Region out.'
+    'It logs in to each remaining Region with the password that applications use there, and tells you where you can move your traffic. It changes HSMs only if a Region needs a repair, or if you add --start. Keys that only the lost Region has stay unavailable. Until you fail back, scheduled rotations do nothing, and most commands leave the lost Region out. "config generate" and "users list" need --skip for that.'
   static override examples = [
     'lockstep dr failover payments --lost us-east-1',
     'lockstep dr failover payments --lost us-east-1 --start ap-southeast-2',

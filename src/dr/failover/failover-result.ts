@@ -7,6 +7,7 @@ import {
 } from '../../check/region-health.js'
 import type { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
+import type { Step } from '../../core/steps/step.js'
 import { formatList } from '../../core/text/format.js'
 import type { RunFacts } from '../../family/next-step/facts.js'
 import { nextStep } from '../../family/next-step/next-step.js'
@@ -25,7 +26,12 @@ import { type ChangeResult, isChangeResult } from '../../rotation/model/change.j
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import type { FamilyFailover } from './family-failover.js'
 import type { OutageWrite } from './record-outage.js'
-import { describeNotFailedBack, needsRepair, type RemainingRegion } from './remaining-region.js'
+import {
+  describeNotFailedBack,
+  needsRepair,
+  type RemainingRegion,
+  wasCold,
+} from './remaining-region.js'
 import { requestedRegions } from './start-plan.js'
 
 /**
@@ -41,6 +47,8 @@ export interface FailoverResult extends RecoveryResult {
   /** Whether the family has a schedule, which the recorded outage now holds. */
   readonly holdsJobs: boolean
   readonly isDryRun: boolean
+  /** The step that copies a warm standby's keys, for each working Region that was cold. */
+  readonly keySyncs: ReadonlyMap<RegionName, Step>
 }
 
 /**
@@ -83,6 +91,7 @@ export function concludeFailover(run: FamilyFailover): FailoverResult {
       ...failoverNotes(run),
     ],
     changes: repairs.filter(isChangeResult),
+    keySyncs: keySyncsOf(run),
   }
   const next = nextStep(family, readableRegionsByName(checked), skip, stepFacts(run, failover))
   return { ...failover, findings: withNextStep(failover.findings, next), next }
@@ -110,6 +119,23 @@ function outcomeOf(
       (health) => checkedCondition(health) === 'works' && !isStoppedOrOwesAfterChange(health),
     )
   return allWork && (repairs.length === 0 || !checked.some(needsRepair)) ? 'done' : 'partial'
+}
+
+/** Returns the steps for `FailoverResult.keySyncs`. There are none without a warm standby. */
+function keySyncsOf({ family, skip, regions }: FamilyFailover): Map<RegionName, Step> {
+  const working = regions.filter(({ works }) => works)
+  const from = working.find((remaining) => !wasCold(remaining))?.region
+  if (from === undefined) return new Map()
+  const steps = working.filter(wasCold).map(({ region, keys }): [RegionName, Step] => {
+    // CMU can neither count keys nor copy them.
+    if (keys === null) {
+      const instruction = `Before ${region} gets the traffic of ${family.settings.name}, copy any newer keys from ${from} by hand.`
+      return [region, { instruction }]
+    }
+    const command = family.command('keys sync', { from, to: region, skip: skip.flagValues })
+    return [region, { instruction: `Before ${region} gets traffic, copy any newer keys:`, command }]
+  })
+  return new Map(steps)
 }
 
 /** Returns the findings for settings that the failover has ignored, which may be its hooks. */

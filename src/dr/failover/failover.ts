@@ -4,6 +4,7 @@
 import { getOrCreate } from '../../core/collections.js'
 import { LockstepError, settleAll, withoutErrors } from '../../core/errors/errors.js'
 import type { Skip } from '../../core/model/skip.js'
+import { LockstepCommand } from '../../core/steps/command.js'
 import type { Families } from '../../family/context/families.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import { widenFailovers } from '../../family/next-step/widen-failovers.js'
@@ -83,7 +84,8 @@ async function withLostRegions(
 ): Promise<Skip> {
   const namedRegions = family.settings.regions.filter((region) => request.lost.includes(region))
   const lost = namedRegions.length > 0 ? namedRegions : (await readFamily(family, skip)).skip.lost
-  if (lost.length === 0 && request.lost.length === 0 && !request.all) throw nothingLostError()
+  if (lost.length === 0 && request.lost.length === 0 && !request.all)
+    throw nothingLostError(family.command('status'))
   const toStart = lost.find((region) => request.start?.includes(region))
   if (toStart)
     throw new LockstepError(
@@ -94,10 +96,9 @@ async function withLostRegions(
   return skip.withRegions(lost).withLost(lost)
 }
 
-function nothingLostError(): LockstepError {
-  return new LockstepError(
-    'USAGE',
-    'lockstep knows of no lost Region',
-    'Name it with --lost REGION.',
-  )
+function nothingLostError(status = new LockstepCommand('status')): LockstepError {
+  return new LockstepError('USAGE', 'lockstep knows of no lost Region', {
+    instruction: 'Name it with --lost REGION. To see which Regions answer:',
+    command: status,
+  })
 }

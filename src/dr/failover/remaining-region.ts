@@ -77,6 +77,11 @@ export function needsRepair(health: RegionHealth): boolean {
   )
 }
 
+/** Tells whether a Region is a cold standby that this run, or an earlier one, has started. */
+export function wasCold({ findings }: RemainingRegion): boolean {
+  return findings.some(({ code }) => code === 'STARTED')
+}
+
 /**
  * Turns a Region's check and its backups into its result.
  * @param started whether `--start` has found the Region without an HSM that is ACTIVE

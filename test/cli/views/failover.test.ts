@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals'
+import { describe, expect, test } from '@jest/globals'
 import { commandsIn, textOf } from '../../assertions/screens.js'
 import {
   COLD,
@@ -8,7 +8,7 @@ import {
   TWO_BY_TWO,
 } from '../../dr/outage-steps.js'
 import { skipping } from '../../harness/skip.js'
-import { AP, EU, USER } from '../../world/layout.js'
+import { AP, C, EU, USER } from '../../world/layout.js'
 import { rotatedWorld, World } from '../../world/world.js'
 
 const START = `start any stopped applications of payments in ${EU}`
@@ -36,11 +36,35 @@ test('a warm Region needs a start only if a person has had to stop it', async ()
   }
 })
 
-test("with CMU, a started Region's warning says to copy the warm standby's keys by hand", async () => {
-  const clusters = [...TWO_BY_TWO, { region: AP, hsms: 0 }]
-  const screen = await screenOf(await rotatedWorld({ clusters, utility: 'cmu' }), { start: [AP] })
-  expect(screen).toContain(`copy any newer keys from ${EU}`)
-  expect(screen).not.toContain('keys sync')
+describe('a Region that is started beside a warm standby', () => {
+  const LAYOUT = { keys: COLD.keys, clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }] }
+  const SYNC = `lockstep keys sync payments --from ${EU} --to ${AP}`
+  const START_AP = `start any stopped applications of payments in ${AP}`
+
+  test('gets its keys before its applications, by a step that keeps --skip', async () => {
+    const world = await rotatedWorld(LAYOUT)
+    const hsmId = `${world.hsms.in(EU)[0]?.hsmId}`
+    const screen = await screenOf(world, { start: [AP], skip: skipping(hsmId) })
+    expect(screen).toMatch(
+      new RegExp(`Next: .*\\n  ${SYNC} --skip ${hsmId}\\nAnd: ${START_AP}.*\\nAnd: .*fail back`),
+    )
+  })
+
+  test('gets its second HSM before its keys', async () => {
+    const world = await rotatedWorld(LAYOUT)
+    world.hsms.add(C)
+    const screen = await screenOf(world)
+    expect(screen).toMatch(new RegExp(`--start ${AP}\\nAnd: .*\\n  ${SYNC}\\nAnd: ${START_AP}`))
+  })
+
+  test("with CMU, gets a step to copy the warm standby's keys by hand", async () => {
+    const world = await rotatedWorld({ ...LAYOUT, utility: 'cmu' })
+    const screen = await screenOf(world, { start: [AP] })
+    expect(screen).toMatch(
+      new RegExp(`Next: .*copy any newer keys from ${EU}.*\\nAnd: ${START_AP}`),
+    )
+    expect(screen).not.toContain('keys sync')
+  })
 })
 
 test('the step after a failed failover keeps its --skip', async () => {
