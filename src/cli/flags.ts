@@ -236,7 +236,11 @@ function requireValue(name: string, text: string, flag?: Interfaces.FlagInput[st
   const { delimiter, helpValue } = flag?.type === 'option' ? flag : {}
   const values = delimiter ? text.split(delimiter) : [text]
   if (values.some((value) => value.trim() === ''))
-    throw new LockstepError('USAGE', `${name} is empty`, 'Check whether a variable is unset.')
+    throw new LockstepError(
+      'USAGE',
+      `${name} has an empty value`,
+      'Check whether a variable is unset.',
+    )
   if (helpValue === 'FILE' ? text === '-' : /(^|=)file:-$/.test(text))
     throw new LockstepError('USAGE', `${name} needs a file's name, and can't take "-"`)
 }

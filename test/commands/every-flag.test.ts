@@ -23,6 +23,8 @@ const REQUIRED_VALUES: Record<string, string> = {
   cluster: 'us-east-1/cluster-aaaaaaaaaaa',
 }
 
+const FILE_FLAGS = ['base', 'events', 'file', 'key', 'out', 'transcript']
+
 /** Each flag that is another spelling of a flag of some other command. */
 const SPELLINGS = [
   'admin: admin-login',
@@ -33,7 +35,7 @@ const SPELLINGS = [
   'keys: key',
 ]
 
-describe.each(COMMANDS.map((command) => [command.id, command] as const))('%s', (id, command) => {
+describe.each(COMMANDS.map((command) => [command.id, command] as const))('%s', (_, command) => {
   const options = Object.values(command.flags).flatMap((flag) =>
     flag.type === 'option' && flag.name !== 'reason' ? flag : [],
   )
@@ -51,30 +53,33 @@ describe.each(COMMANDS.map((command) => [command.id, command] as const))('%s', (
     if (Object.keys(command.args).length > 0)
       expect(await runWith(command, '', {})).toMatchObject({
         exitCode: 2,
-        stderr: expect.stringContaining('an argument is empty'),
+        stderr: expect.stringContaining('an argument has an empty value'),
       })
     expect(await readdir(fleet.dir)).toEqual(files)
     expect(await hsmsWith('TEST-old-1')).toBe(4)
-  })
-
-  test("guesses another command's flag only if it's a spelling of its own", async () => {
-    const known = COMMANDS.flatMap(({ flags }) => Object.keys(flags))
-    const typed = new Set([...known, 'all-regions', 'no-restart'])
-    const guesses: string[] = []
-    for (const name of [...typed].filter((name) => !(name in command.flags))) {
-      if (id === 'check' && name === 'no-keys') continue
-      const { exitCode, stderr } = await run(`${id} --${name}`)
-      expect(exitCode).toBe(2)
-      const guess = /did you mean --([\w-]+)/.exec(stderr)?.[1]
-      if (guess) guesses.push(`${name}: ${guess}`)
-    }
-    expect(SPELLINGS).toEqual(expect.arrayContaining(guesses))
   })
 
   test('has --verbose, and lists --json if it accepts that', async () => {
     expect(command.flags).toHaveProperty('verbose')
     expect('json' in command.flags).toBe((await command.load()).enableJsonFlag)
   })
+})
+
+test("a flag that only other commands have gets a guess only if it's another spelling", async () => {
+  const known = COMMANDS.flatMap(({ flags }) => Object.keys(flags))
+  const typed = [...new Set([...known, 'all-regions', 'no-restart'])]
+  const guesses = new Set<string>()
+  for (const { id, flags } of COMMANDS) {
+    // `check` has --no-keys as the negation of --keys.
+    const own = [...Object.keys(flags), id === 'check' && 'no-keys']
+    for (const name of typed.filter((name) => !own.includes(name))) {
+      const { exitCode, stderr } = await run(`${id} --${name}`)
+      expect(exitCode).toBe(2)
+      const guess = /did you mean --([\w-]+)/.exec(stderr)?.[1]
+      if (guess) guesses.add(`${name}: ${guess}`)
+    }
+  }
+  expect([...guesses].sort()).toEqual(SPELLINGS)
 })
 
 test("an empty --reason doesn't hold up a failover", async () => {
@@ -87,10 +92,14 @@ test('empty variables of the environment count as unset', async () => {
   expect((await runOnFleet(host, 'status payments')).exitCode).toBe(0)
 })
 
-function badValuesOf({ helpValue, delimiter }: Command.Flag.Cached & { type: 'option' }): string[] {
+function badValuesOf({
+  name,
+  helpValue,
+  delimiter,
+}: Command.Flag.Cached & { type: 'option' }): string[] {
   const values = ['', ' ']
   if (delimiter) values.push('us-east-1,')
-  if (helpValue === 'FILE') values.push('-')
+  if (helpValue === 'FILE' || FILE_FLAGS.includes(name)) values.push('-')
   if (helpValue === 'SOURCE') values.push('file:-')
   return values
 }

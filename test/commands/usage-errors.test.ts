@@ -30,6 +30,7 @@ test.each([
   ['repair --dry', 'dry-run'],
   ['users:list --cluster-id', 'cluster'],
   ['users:verify --username', 'user'],
+  ['status --skip-region', 'skip'],
   ['repair --re', undefined],
   ['keys:sync -t', undefined],
   ['rotate:start --regions', undefined],

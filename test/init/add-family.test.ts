@@ -49,7 +49,7 @@ describe('init', () => {
     ['one --region and two clusters', ['us-east-1'], [A, B], []],
     ['two values of --region', ['us-east-1', 'eu-west-1'], [], []],
     ['no --region', undefined, [], []],
-  ])('with %s, it warns only if that has narrowed a search', async (_, names, refs, searched) => {
+  ])('with %s, it warns only after a search with a single --region', async (_, names, refs, searched) => {
     const regions = names?.map((name) => at(name).region)
     await addFamily({ ...namedClusters(...refs), regions }, { name: 'added', users: ['app'], file })
     expect(io.warnings.map((text) => /searched only (.*), so/.exec(text)?.[1])).toEqual(searched)

@@ -29,8 +29,8 @@ const RELATED_FLAGS = new Map(
   }),
 )
 
-/** Matches an ending that only says how a value is given, as in `--cluster-id`. */
-const ENDING = /[-_]?(ids?|names?|file|path)$/
+/** Matches an ending that only says what a flag's value is, as in `--cluster-id`. */
+const ENDING = /[-_]?(ids?|names?|regions?|file|path)$/
 
 /**
  * Rewords oclif's message about an unknown flag. To avoid showing a password, it quotes the flag
@@ -45,12 +45,13 @@ export function describeUnknownFlag(message: string, flags: Command.Loadable['fl
     const lead = related.length > 0 && 'This command has:'
     return new Message(headline, lead, ...related.map(formatHelpLine))
   }
-  const meant = Object.keys(flags).filter((name) => isSpellingOf(typed, name))
-  return new Message(meant.length === 1 ? `${headline}; did you mean --${meant[0]}?` : headline)
+  const [meant, ...others] = Object.values(flags).filter((flag) => isSpellingOf(typed, flag))
+  const isClear = meant !== undefined && others.length === 0
+  return new Message(isClear ? `${headline}; did you mean --${meant.name}?` : headline)
 }
 
-/** Tells whether a word is a name with one slip, two swapped letters, no end, or an `ENDING`. */
-function isSpellingOf(typed: string, name: string): boolean {
+/** Tells whether a word is a flag's name with a slip or a swap, cut short, or with an `ENDING`. */
+function isSpellingOf(typed: string, { name, type }: Command.Flag.Cached): boolean {
   // A single letter could stand for any word.
   if (typed.length < 2) return false
   const swaps = [...name].map(
@@ -60,7 +61,7 @@ function isSpellingOf(typed: string, name: string): boolean {
     distance(typed, name) <= 1 ||
     swaps.includes(typed) ||
     name.startsWith(typed) ||
-    typed.replace(ENDING, '') === name
+    (type === 'option' && typed.replace(ENDING, '') === name)
   )
 }
 

@@ -139,9 +139,9 @@ function arrange(chosen: readonly Candidate[], candidates: readonly Candidate[])
 }
 
 /**
- * Tells whether one resume should serve several families. An urgent one must not also end the pause
- * of a family that can wait, whatever that family's own step is. In an outage, it would also stop
- * the last Region of a family that has failed over.
+ * Tells whether one resume should serve several families, which must be equally urgent. Any family
+ * whose step can wait counts too, since it may be paused on purpose even if that step isn't a resume.
+ * In an outage, one resume would also stop the last Region of a family that has failed over.
  */
 function canResumeAll(candidates: readonly Candidate[]): boolean {
   if (candidates.some(({ step }) => isForOutage(step))) return false
