@@ -74,13 +74,14 @@ export default class Check extends FamilyCommand {
     const report = { checkedAt: new Date().toISOString(), families }
     const chosenFormat = FORMATS.find((candidate) => candidate === this.format)
     const format = chosenFormat ?? (this.jsonEnabled() ? 'json' : 'table')
-    const table = renderCheck(report, flags.verbose)
+    const isSubset = families.length < (await this.readSettings()).names.length
+    const table = renderCheck(report, flags.verbose, isSubset)
     const { globalFlags } = this.io
     const documents = {
       table: () =>
         formatForStream({}, [`Checked ${formatMinute(report.checkedAt)}`, ...table], globalFlags),
       json: () => formatJson(report, commandsAsText(globalFlags)),
-      html: () => renderCheckPage(report, globalFlags),
+      html: () => renderCheckPage(report, globalFlags, isSubset),
       prometheus: () => renderPrometheus(report),
       emf: () => renderEmf(report),
     }

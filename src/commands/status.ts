@@ -28,7 +28,8 @@ export default class ShowStatus extends FamilyCommand {
     )
     const { families, errors } = report
     this.io.note(...errors.flatMap((error) => [...renderError(error), '']))
-    this.print(...renderStatus(families, flags.verbose, alternating))
+    const isSubset = families.length < (await this.readSettings()).names.length
+    this.print(...renderStatus(families, flags.verbose, alternating, isSubset))
     const regions = families.flatMap((status) => status.regions)
     if (regions.some(({ state }) => state === 'unknown')) process.exitCode = EXIT.nothingChanged
     if (errors.length > 0) process.exitCode = exitCodeOf(errors[0])

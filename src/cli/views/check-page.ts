@@ -44,6 +44,7 @@ const TERMS = new Facts(
 export function renderCheckPage(
   { checkedAt, families }: CheckReport,
   globalFlags: GlobalFlags,
+  isSubset = false,
 ): string {
   const sorted = worstLast(families.toReversed()).reverse()
   function listDistinct(key: 'family' | 'by' | 'accounts'): string {
@@ -63,7 +64,7 @@ export function renderCheckPage(
   ]
   const findings = [
     ...renderProblems(sorted, true),
-    ...renderSteps(...stepsOfUrgentFamilies(worstLast(families))),
+    ...renderSteps(...stepsOfUrgentFamilies(worstLast(families), isSubset)),
   ]
   const details = sorted.map((check) => {
     return section(families.length > 1 ? verdictOnChecks([check]) : 'Regions and history', [

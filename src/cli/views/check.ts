@@ -55,9 +55,9 @@ const SHOWN_NOTES: readonly Finding['code'][] = ['STARTED', 'OLD_BACKUP']
  * Renders one family's Regions, or a row for each family. With `verbose`, each gets its whole
  * screen.
  */
-export function renderCheck({ families }: CheckReport, verbose = false): Block[] {
+export function renderCheck({ families }: CheckReport, verbose = false, isSubset = false): Block[] {
   const sorted = worstLast(families)
-  const step = renderSteps(...stepsOfUrgentFamilies(sorted))
+  const step = renderSteps(...stepsOfUrgentFamilies(sorted, isSubset))
   if (families.length === 1 || verbose)
     return paragraphs(...sorted.map((check) => renderFamilyCheck(check, verbose)), step)
 

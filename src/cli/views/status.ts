@@ -61,6 +61,7 @@ export function renderStatus(
   families: readonly StatusWithStep[],
   verbose = false,
   alternating: readonly string[] = [],
+  isSubset = false,
 ): Block[] {
   const onlyFamily = families.length === 1 ? families[0] : undefined
   const isAnyStopped = families.some(({ regions }) => regions.some(({ stopped }) => stopped))
@@ -104,7 +105,7 @@ export function renderStatus(
           "The run's log or terminal says why it paused, and has the output of any hook.",
       ]),
     ],
-    renderSteps(...stepsOfUrgentFamilies(worstLast(families))),
+    renderSteps(...stepsOfUrgentFamilies(worstLast(families), isSubset)),
   )
 }
 

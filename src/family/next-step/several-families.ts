@@ -49,11 +49,15 @@ interface Candidate {
  * Returns the steps for `status` and `check`: those of all urgent families, with the most urgent
  * first, or else that of the worst family.
  * @param families sorted with the worst last
+ * @param isSubset whether lockstep.yaml has other families, which may be paused on purpose
  */
-export function stepsOfUrgentFamilies(families: readonly FamilyReport[]): Step[] {
+export function stepsOfUrgentFamilies(
+  families: readonly FamilyReport[],
+  isSubset: boolean,
+): Step[] {
   const candidates = candidatesOf(families)
   const urgent = candidates.filter(({ urgency }) => urgency !== 'can-wait')
-  return arrange(urgent.length > 0 ? urgent : candidates.slice(0, 1), candidates)
+  return arrange(urgent.length > 0 ? urgent : candidates.slice(0, 1), candidates, isSubset)
 }
 
 /**
@@ -126,14 +130,18 @@ function startsForOneFamily({ flags: { start, all } }: FailoverCommand): boolean
  * Returns the chosen steps as a screen lists them. A failover or failback that names its family says
  * nothing about the others, so it brings theirs along.
  */
-function arrange(chosen: readonly Candidate[], candidates: readonly Candidate[]): Step[] {
+function arrange(
+  chosen: readonly Candidate[],
+  candidates: readonly Candidate[],
+  isSubset = false,
+): Step[] {
   const shown = candidates.filter(
     (candidate) =>
       chosen.includes(candidate) ||
       (isForOutage(candidate.step) &&
         chosen.some(({ step }) => kindOf(step) === kindOf(candidate.step))),
   )
-  const mergesResumes = canResumeAll(candidates)
+  const mergesResumes = !isSubset && canResumeAll(candidates)
   const steps = sortByUrgency(shown).map((step) => (mergesResumes && asResumeOfAll(step)) || step)
   return shareAlternatives(withoutRepeats(steps))
 }
