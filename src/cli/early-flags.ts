@@ -8,7 +8,7 @@ import { missingCommandError } from './views/errors.js'
 const FLAGS_WITH_VALUE = [...Object.keys(GLOBAL_FLAGS), 'transcript'].map((name) => `--${name}`)
 const FLAGS_WITHOUT_VALUE = ['--json', '--verbose']
 
-/** The early flags that a command lacks but ignores, since people paste it under an alias with them. */
+/** The early flags that a command lacks but ignores, so that it can be pasted under an alias. */
 const IGNORED_FLAGS: Readonly<Record<string, readonly string[]>> = {
   approve: ['--file', '--profile'],
   'clusters:list': ['--file'],

@@ -31,6 +31,7 @@ test.each([
   ['users:list --cluster-id', 'cluster'],
   ['users:verify --username', 'user'],
   ['status --skip-region', 'skip'],
+  ['init --secret-region', undefined],
   ['repair --re', undefined],
   ['keys:sync -t', undefined],
   ['rotate:start --regions', undefined],

@@ -175,7 +175,7 @@ function describeParseError(error: Error, { flags, args }: Command.Loadable): st
 
 /** Returns the error for a command line that ends with a global flag, before it names a command. */
 export function missingCommandError(): LockstepError {
-  return noCommandError('missing command', "If a flag's value is missing, it takes the next word.")
+  return noCommandError('missing command', 'A flag without its value may have taken the command.')
 }
 
 function noCommandError(headline: string, detail: string): LockstepError {

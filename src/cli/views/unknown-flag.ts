@@ -30,7 +30,7 @@ const RELATED_FLAGS = new Map(
 )
 
 /** Matches an ending that only says what a flag's value is, as in `--cluster-id`. */
-const ENDING = /[-_]?(ids?|names?|regions?|file|path)$/
+const ENDING = /[-_]?(ids?|names?|file|path)$/
 
 /**
  * Rewords oclif's message about an unknown flag. To avoid showing a password, it quotes the flag
@@ -51,7 +51,9 @@ export function describeUnknownFlag(message: string, flags: Command.Loadable['fl
 }
 
 /** Tells whether a word is a flag's name with a slip or a swap, cut short, or with an `ENDING`. */
-function isSpellingOf(typed: string, { name, type }: Command.Flag.Cached): boolean {
+function isSpellingOf(typed: string, flag: Command.Flag.Cached): boolean {
+  const { name } = flag
+  const takesRegion = flag.type === 'option' && String(flag.helpValue).startsWith('REGION')
   // A single letter could stand for any word.
   if (typed.length < 2) return false
   const swaps = [...name].map(
@@ -61,7 +63,7 @@ function isSpellingOf(typed: string, { name, type }: Command.Flag.Cached): boole
     distance(typed, name) <= 1 ||
     swaps.includes(typed) ||
     name.startsWith(typed) ||
-    (type === 'option' && typed.replace(ENDING, '') === name)
+    typed.replace(takesRegion ? /-regions?$/ : ENDING, '') === name
   )
 }
 

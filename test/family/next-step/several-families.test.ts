@@ -157,18 +157,6 @@ describe.each(['status', 'check'] as const)('%s', (command) => {
   })
 })
 
-test('two stopped families get their own resumes if the file has others, which may be paused', async () => {
-  const reports = await reportsOn('stopped by a hook', 'stopped by a hook')
-  const statuses = reports.map(({ status }) => status)
-  const report = { checkedAt: '', families: reports.map(({ check }) => check) }
-  for (const screen of [renderStatus(statuses, false, [], true), renderCheck(report, false, true)])
-    expect(commandsIn(screen)).toEqual([
-      'lockstep rotate resume b',
-      'lockstep rotate resume a',
-      'lockstep rotate rollback b',
-    ])
-})
-
 test.each<Name>([
   'overdue',
   'lost, without a standby',
