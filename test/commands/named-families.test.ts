@@ -4,29 +4,15 @@ import { afterAll, expect, test } from '@jest/globals'
 import { pageText } from '../assertions/screens.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
-import { simulate } from '../harness/simulator.js'
-import { A, ADMIN, B, EU, US } from '../world/layout.js'
+import { A, B, EU, US } from '../world/layout.js'
+import { simulateSharedClusters } from './shared-clusters.js'
 
 const NAMES = ['p1', 'p2', 'p3']
 
 afterAll(runUtilitiesInProcess())
 
 test('status and check resume all only if they have seen every family, since another may be paused', async () => {
-  const users = NAMES.map((name) => ({ type: 'CU', name, password: 'TEST-old-1' }))
-  await using fleet = await simulate({
-    version: 1,
-    families: [
-      {
-        name: 'all',
-        users: [{ type: 'CO', name: ADMIN, password: 'TEST-officer-1' }, ...users],
-        clusters: [
-          { clusterId: A, region: US, hsms: 1 },
-          { clusterId: B, region: EU, hsms: 1, clonedFrom: A },
-        ],
-      },
-    ],
-    secrets: [US, EU].flatMap((region) => NAMES.map((name) => ({ region, name }))),
-  })
+  await using fleet = await simulateSharedClusters(NAMES)
   const defaults = {
     source: `${US}/${A}`,
     destinations: [`${EU}/${B}`],

@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
+import { simulateSharedClusters } from '../../commands/shared-clusters.js'
 import { run } from '../../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../../harness/in-process-utilities.js'
-import { simulate } from '../../harness/simulator.js'
 import { A, ADMIN, B, EU, US } from '../../world/layout.js'
 
 const NAMES = ['p1', 'p2', 'p3', 'p4', 'p5']
@@ -11,21 +11,7 @@ const NAMES = ['p1', 'p2', 'p3', 'p4', 'p5']
 afterAll(runUtilitiesInProcess())
 
 test('failovers of five families cost their common admin one failed login for each --retry, and one success frees all', async () => {
-  const users = NAMES.map((name) => ({ type: 'CU', name, password: 'TEST-old-1' }))
-  await using fleet = await simulate({
-    version: 1,
-    families: [
-      {
-        name: 'all',
-        users: [{ type: 'CO', name: ADMIN, password: 'TEST-officer-1' }, ...users],
-        clusters: [
-          { clusterId: A, region: US, hsms: 1 },
-          { clusterId: B, region: EU, hsms: 1, clonedFrom: A },
-        ],
-      },
-    ],
-    secrets: [US, EU].flatMap((region) => NAMES.map((name) => ({ region, name }))),
-  })
+  await using fleet = await simulateSharedClusters(NAMES)
   const defaults = {
     source: `${US}/${A}`,
     destinations: [`${EU}/${B}`],
