@@ -157,11 +157,12 @@ describe.each(['status', 'check'] as const)('%s', (command) => {
   })
 })
 
-test.each<Name>([
-  'overdue',
-  'lost, without a standby',
-])('status prefers a failback to the step of a family that is %s', async (other) => {
-  const statuses = (await reportsOn('failed over', other)).map(({ status }) => status)
+test.each<[Name, Name]>([
+  ['in a drill', 'overdue'],
+  ['failed over', 'overdue'],
+  ['failed over', 'lost, without a standby'],
+])('status prefers the failback of a family that is %s to the step of one that is %s', async (a, b) => {
+  const statuses = (await reportsOn(a, b)).map(({ status }) => status)
   for (const ordered of [statuses, statuses.toReversed()])
     expect(commandsIn(renderStatus(ordered))).toEqual(['lockstep dr failback --all'])
 })
