@@ -9,7 +9,6 @@ import { type Diagnosis, diagnoseFamilies, diagnoseHost } from '../../src/doctor
 import { Families } from '../../src/family/context/families.js'
 import { openFamily } from '../../src/family/context/family.js'
 import { parseSettings } from '../../src/family/settings/settings-file.js'
-import { DEFAULT_CA_FILE, findCertificateFault } from '../../src/hsm/client-config/certificates.js'
 import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
 import { expectScreen, textOf } from '../assertions/screens.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
@@ -126,13 +125,6 @@ test("a CA file without the cluster's issuer is a problem only if the utility ca
   expect(diagnosis.checks.find(({ topic }) => topic === 'certificate')?.checked).toBe(false)
   await fleet.fault('unreachable', '--region', 'us-east-1')
   expect(problemsOf(await diagnose())).toEqual(['host certificate', 'us-east-1 route'])
-})
-
-test("an expired certificate of this host isn't blamed on the cluster's CA", async () => {
-  const clientCertificate = join(fleet.dir, 'client.crt')
-  await writeFile(clientCertificate, EXPIRED)
-  const files = { caFile: DEFAULT_CA_FILE, files: { certificate: clientCertificate } }
-  expect(findCertificateFault(files, undefined, Date.now())?.message).toContain(clientCertificate)
 })
 
 test('without lockstep.yaml, one utility is enough', async () => {

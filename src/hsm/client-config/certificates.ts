@@ -11,6 +11,12 @@ import { tryOrNull } from '../../core/try-or-null.js'
 /** The default CA file of both utilities. Source: AWS CloudHSM User Guide, `activate-cluster`. */
 export const DEFAULT_CA_FILE = '/opt/cloudhsm/etc/customerCA.crt'
 
+/**
+ * The client certificate that AWS's package installs with CMU. In version 3.4.4, the last one, it
+ * expired on 2026-01-31, and CMU loads it all the same. So its date explains no failure.
+ */
+export const PACKAGED_CLIENT_CERTIFICATE = '/opt/cloudhsm/etc/client.crt'
+
 const PEM =
   /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g
 
@@ -39,8 +45,8 @@ export function filePathsIn(
 }
 
 /**
- * Checks that a cluster's files are readable, that no certificate has expired, and that the CA
- * issued the cluster's certificate. Returns the first problem, or null.
+ * Checks that a cluster's files are readable, that no certificate but AWS's own has expired, and
+ * that the CA issued the cluster's certificate. Returns the first problem, or null.
  */
 export function findCertificateFault(
   { caFile, files }: Certificates,
@@ -57,6 +63,7 @@ export function findCertificateFault(
     }
   }
   for (const path of Object.values(files).filter(isOnThisHost)) {
+    if (path === PACKAGED_CLIENT_CERTIFICATE) continue
     const [clientCertificate] = readChain(path)
     if (clientCertificate === undefined || Date.parse(clientCertificate.validTo) > now) continue
     const day = formatDay(isoTime(Date.parse(clientCertificate.validTo)))
