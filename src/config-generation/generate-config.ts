@@ -25,7 +25,7 @@ import {
   updatedCliConfig,
   withAvailabilityCheck,
 } from '../hsm/client-config/cloudhsm-cli.js'
-import { type CmuDocument, mergedCmuConfig } from '../hsm/client-config/cmu.js'
+import { mergedCmuConfig, numberedServers } from '../hsm/client-config/cmu.js'
 import {
   findConfigEntry,
   type KnownClusters,
@@ -58,7 +58,7 @@ interface GenerateOptions {
 
 /** An HSM as a merged config lists it. */
 interface Server extends HsmEndpoint, Pick<Cluster, 'clusterId' | 'region'> {
-  /** The position in CMU's file, counted from 0. Null for CloudHSM CLI. */
+  /** The server ID that CMU gives it. Null for CloudHSM CLI. */
   readonly serverId: number | null
 }
 
@@ -162,14 +162,14 @@ function mergeForCmu(
 ): GeneratedConfig {
   const oldDocument = base.content?.utility === 'cmu' ? base.content.document : undefined
   const document = mergedCmuConfig(members, known, base.entries, isUpdate ? oldDocument : undefined)
-  const hostnames = document.servers.map(({ hostname }) => hostname)
+  const hostnames = numberedServers(document)
   const servers = serversOf(members)
     .map((hsm) => ({ ...hsm, serverId: hostnames.findIndex((name) => hasAddress(hsm, name)) }))
     .sort((a, b) => a.serverId - b.serverId)
   return {
     config: { utility: 'cmu', document },
     servers,
-    warnings: cmuWarnings(document, servers, base.path, oldDocument),
+    warnings: cmuWarnings(hostnames, servers, base),
   }
 }
 
@@ -242,26 +242,28 @@ function sharedAddressWarnings(server: Server, listed: readonly Cluster[]): stri
   )
 }
 
-/** Returns warnings about servers outside the family, and about server IDs that have changed. */
+/**
+ * Returns warnings about servers outside the family, and about server IDs that have changed.
+ * @param hostnames the new config's servers, indexed by server ID
+ */
 function cmuWarnings(
-  document: CmuDocument,
+  hostnames: readonly string[],
   familyServers: readonly Server[],
-  basePath: string,
-  oldDocument: CmuDocument | undefined,
+  base: HostConfig,
 ): string[] {
   const warnings: string[] = []
-  for (const [serverId, { hostname }] of document.servers.entries()) {
+  for (const [serverId, hostname] of hostnames.entries()) {
     const hsm = familyServers.find((server) => server.serverId === serverId)
     if (hsm === undefined) {
       warnings.push(
         `Server ${serverId} is ${hostname}, which isn't in these clusters. In global mode, CMU changes users on that server too.`,
       )
     }
-    const oldHostname = oldDocument?.servers[serverId]?.hostname ?? hostname
+    const oldHostname = base.servers[serverId] ?? hostname
     const isSame = hsm ? hasAddress(hsm, oldHostname) : oldHostname === hostname
     if (isSame || !isHostname(oldHostname)) continue
     warnings.push(
-      `Server ${serverId} was ${oldHostname} in ${basePath}, and is ${hostname} in the new config. Check scripts that use this server ID.`,
+      `Server ${serverId} was ${oldHostname} in ${base.path}, and is ${hostname} in the new config. Check scripts that use this server ID.`,
     )
   }
   return warnings

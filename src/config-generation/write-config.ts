@@ -11,6 +11,7 @@ import type { UtilityName } from '../core/model/utility.js'
 import { fileError, readText, requireReplaceable, writeFileAtomically } from '../core/os/files.js'
 import { ExternalCommand } from '../core/steps/command.js'
 import { shellQuote } from '../core/text/format.js'
+import { hasComments } from '../core/text/jsonc.js'
 import { printable } from '../core/text/printable.js'
 import { type ClusterSelector, chooseClusters } from '../discovery/choose-clusters.js'
 import type { FamilyContext } from '../family/context/family.js'
@@ -27,6 +28,8 @@ import {
   isHostConfig,
 } from '../hsm/client-config/installation.js'
 import { type GeneratedConfig, generateConfig } from './generate-config.js'
+
+const COMMENTS_DROPPED = "The update drops the old file's comments. Copy any that you still need."
 
 /** The flags of `config generate`. */
 export interface ConfigRequest {
@@ -71,20 +74,24 @@ export async function writeConfig(
   selection: FamilyContext | ClusterSelector,
   request: ConfigRequest,
 ): Promise<ConfigResult> {
-  const { out, check } = request
+  const { out, base, check } = request
   if (out !== undefined) requireNoLibraryConfig(out)
   const oldText = out !== undefined && existsSync(out) ? await readText(out) : ''
   const existingConfig = out !== undefined && oldText !== '' ? parseHostConfig(out, oldText) : null
-  const generated = await generateForRequest(selection, request, existingConfig)
+  const baseText = base ? await readText(base) : oldText
+  const configToUpdate = base ? parseHostConfig(base, baseText) : existingConfig
+  const generated = await generateForRequest(selection, request, existingConfig, configToUpdate)
+  const isUpToDate = isDeepStrictEqual(existingConfig?.content, generated.config)
+  const dropsComments = !isUpToDate && [oldText, baseText].some(hasComments)
   const result = {
     ...generated,
+    warnings: [...generated.warnings, ...(dropsComments ? [COMMENTS_DROPPED] : [])],
     isNew: existingConfig === null,
     diff: '',
     changed: false,
     backup: null,
   }
-  if (out === undefined || isDeepStrictEqual(existingConfig?.content, generated.config))
-    return result
+  if (out === undefined || isUpToDate) return result
 
   const indent = /^[ \t]+(?=\S)/m.exec(oldText)?.[0] ?? 4
   const newText = `${JSON.stringify(generated.config.document, null, indent)}\n`
@@ -123,10 +130,8 @@ async function generateForRequest(
   selection: FamilyContext | ClusterSelector,
   { out, base: basePath, utility: requestedUtility, skip = Skip.NOTHING }: ConfigRequest,
   existingConfig: HostConfig | null,
+  configToUpdate: HostConfig | null,
 ): Promise<Omit<ConfigResult, 'isNew' | 'diff' | 'changed' | 'backup'>> {
-  const configToUpdate = basePath
-    ? parseHostConfig(basePath, await readText(basePath))
-    : existingConfig
   const { clusters, cold, omitted, listed } = await chooseClusters(selection, skip)
 
   const installation: Installation = 'settings' in selection ? selection.settings : {}

@@ -37,6 +37,11 @@ test('a DEGRADED clone gets a config once its failed HSM is skipped', async () =
 
 test.each([
   'TEST-secret',
+  '{"servers": [] "TEST-secret": 1}',
+  '{"clusters": [], /* TEST-secret */}',
+  ...[100, 100_000].map(
+    (depth) => `{"servers": [], "a": ${'['.repeat(depth)}${']'.repeat(depth)}}`,
+  ),
   '{"servers": "TEST-secret"}',
 ])("a file that isn't a client config is refused without its text (%#)", async (text) => {
   expect(await errorOf(() => parseHostConfig('host.cfg', text))).toMatchObject({
@@ -158,6 +163,10 @@ describe('for CloudHSM CLI', () => {
 describe('for CMU', () => {
   const GONE = '10.1.0.99'
 
+  function enabled(hostname: string) {
+    return { hostname, enable: 'yes' }
+  }
+
   test.each([
     ['one HSM of each clone', [B3, A3], [B3, A3, A2, A4, B2], 0],
     ['a replaced HSM', [A2, GONE, A4, B2, B3], [A2, A3, A4, B2, B3], 1],
@@ -166,7 +175,7 @@ describe('for CMU', () => {
     ['a placeholder', ['%%HSM_IP_ADDRESS%%'], [A2, A3, A4, B2, B3], 0],
   ])('with %s, server IDs stay if they can, and each other one gets a warning', async (_, before, after, warningCount) => {
     for (const isUpdate of [true, false]) {
-      const base = { servers: before.map((hostname) => ({ hostname })) }
+      const base = { servers: before.map(enabled) }
       const { config, servers, warnings } = await generate([a, b], base, { isUpdate })
       expect(config.document).toMatchObject({ servers: after.map((hostname) => ({ hostname })) })
       expect(servers).toMatchObject(after.map((eniIp, serverId) => ({ eniIp, serverId })))
@@ -174,10 +183,27 @@ describe('for CMU', () => {
     }
   })
 
+  test.each([
+    ['"enable": "no"', { enable: 'no' }],
+    ['no "enable"', {}],
+  ])('a server with %s has no ID, so an update keeps the later IDs and warns of none', async (_, keys) => {
+    const base = { servers: [enabled(A2), { hostname: A3, ...keys }, ...[A4, B2, B3].map(enabled)] }
+    expect(parse(base).servers).toEqual([A2, A4, B2, B3])
+    const { config, warnings } = await generate([a, b], base)
+    expect(config.document).toMatchObject({ servers: [A2, A4, B2, B3, A3].map(enabled) })
+    expect(warnings).toEqual([])
+  })
+
+  test('the config may have comments and trailing commas', () => {
+    const text = `// Unlike "clusters": in the other utility's file.
+      { "servers": [ /* first */ { "hostname": "${A2}", "enable": "yes", }, ], }`
+    expect(parseHostConfig('host.cfg', text).servers).toEqual([A2])
+  })
+
   test("a new HSM gets its own cluster's key, but no other server's name or port", async () => {
     const servers = [
-      { hostname: A2, pkey: '/a.key' },
-      { hostname: B2, name: 'second', port: 2, pkey: '/b.key' },
+      { ...enabled(A2), pkey: '/a.key' },
+      { ...enabled(B2), name: 'second', port: 2, pkey: '/b.key' },
     ]
     const { config } = await generate([a, b], { servers })
     expect(config.document).toMatchObject({
@@ -192,10 +218,10 @@ describe('for CMU', () => {
 
   test('a server of another CA stays in an update, and is left out of a new config', async () => {
     const unrelatedServer = {
-      hostname: '192.0.2.1',
+      ...enabled('192.0.2.1'),
       e2e_encryption: { owner_cert_path: '/other.crt' },
     }
-    const base = { servers: [unrelatedServer, { hostname: B2 }] }
+    const base = { servers: [unrelatedServer, enabled(B2)] }
     const [updated, created] = [
       await generate([b], base),
       await generate([b], base, { isUpdate: false }),

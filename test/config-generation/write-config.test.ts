@@ -101,6 +101,24 @@ describe('config generate', () => {
     expect(await readFile(out, 'utf8')).toBe(text)
   })
 
+  test('only an update that drops comments says so', async () => {
+    serveFixture(undefined, JSON.parse(JSON.stringify(readFixture()).replaceAll('hsm2m', 'hsm1')))
+    const out = home.path('merged.cfg')
+    const skip = skipping('hsm-aaaaaaaaaa3')
+    async function mentionsComments(request: object): Promise<boolean> {
+      const { warnings } = await writeConfig(selectorFor(), request)
+      return warnings.some((warning) => String(warning).includes('comments'))
+    }
+    await writeConfig(selectorFor(), { out })
+    expect(await mentionsComments({ out, skip })).toBe(false)
+    const text = `// Ask the HSM team first.\n${await readFile(out, 'utf8')}`
+    await writeFile(out, text)
+    expect(await mentionsComments({ out, skip })).toBe(false)
+    expect(await readFile(out, 'utf8')).toBe(text)
+    expect(await mentionsComments({ base: out, out: home.path('other.cfg') })).toBe(true)
+    expect(await mentionsComments({ out })).toBe(true)
+  })
+
   test("a clone gets the CA file of --base while the source's Region is skipped", async () => {
     const calledRegions = serveFixture()
     const base = home.path('base.cfg')

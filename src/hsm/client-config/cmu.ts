@@ -2,7 +2,13 @@
 import * as z from 'zod'
 import { hasAddress, normalizeAddress } from '../../core/model/cluster.js'
 import { hostnameOf, isHostname } from './addresses.js'
-import { checkIssuer, DEFAULT_CA_FILE, filePathsIn, type LocateFile } from './certificates.js'
+import {
+  checkIssuer,
+  DEFAULT_CA_FILE,
+  filePathsIn,
+  type LocateFile,
+  PACKAGED_CLIENT_CERTIFICATE,
+} from './certificates.js'
 import type { ConfigEntry, KnownClusters, RoutedCluster } from './entries.js'
 import { HSM_PORTS } from './installation.js'
 
@@ -17,7 +23,7 @@ type CmuServer = z.infer<typeof serverSchema>
 /** The parts of `cloudhsm_mgmt_util.cfg` that lockstep reads. Other keys are allowed. */
 export const cmuConfigSchema = z.looseObject({ servers: z.array(serverSchema) })
 
-/** The content of `cloudhsm_mgmt_util.cfg`. A server's index in `servers` is its server ID. */
+/** The content of `cloudhsm_mgmt_util.cfg`. See `numberedServers` for its server IDs. */
 export type CmuDocument = z.infer<typeof cmuConfigSchema>
 
 /**
@@ -29,7 +35,7 @@ const DEFAULTS = {
   server: {
     CAfile: '',
     CApath: '/opt/cloudhsm/etc/certs',
-    certificate: '/opt/cloudhsm/etc/client.crt',
+    certificate: PACKAGED_CLIENT_CERTIFICATE,
     pkey: '/opt/cloudhsm/etc/client.key',
     server_ssl: 'yes',
     ssl_ciphers: '',
@@ -46,7 +52,7 @@ const FILE_KEYS = /^(CAfile|CApath|certificate|pkey)$/
 export function cmuEntries({ servers }: CmuDocument, locate: LocateFile): ConfigEntry[] {
   return servers.flatMap((server, position) => {
     const { hostname, name: _name, port: _port, enable, e2e_encryption, ...settings } = server
-    if (enable === 'no') return []
+    if (enable !== 'yes') return []
     return {
       position,
       hostnames: [hostname].filter(isHostname),
@@ -58,12 +64,11 @@ export function cmuEntries({ servers }: CmuDocument, locate: LocateFile): Config
 }
 
 /**
- * Returns the hostnames, indexed by server ID. The list ends before the first disabled server,
- * because AWS doesn't document whether CMU counts disabled servers when it assigns IDs.
+ * Returns the hostnames, indexed by server ID. CMU 3.4.4 gives an ID only to a server that has
+ * `"enable": "yes"`, and skips one without that key.
  */
 export function numberedServers({ servers }: CmuDocument): string[] {
-  const end = servers.findIndex(({ enable }) => enable === 'no')
-  return servers.slice(0, end < 0 ? undefined : end).map(({ hostname }) => hostname)
+  return servers.filter(({ enable }) => enable === 'yes').map(({ hostname }) => hostname)
 }
 
 /** Returns the client config for one of lockstep's own sessions: exactly these HSMs, in order. */

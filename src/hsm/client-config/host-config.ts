@@ -6,6 +6,7 @@ import { type HsmEndpoint, hasAddress } from '../../core/model/cluster.js'
 import type { UtilityName } from '../../core/model/utility.js'
 import { readText } from '../../core/os/files.js'
 import { parseJson } from '../../core/text/json.js'
+import { parseJsonc } from '../../core/text/jsonc.js'
 import { cliConfigSchema, cliEntries } from './cloudhsm-cli.js'
 import { cmuConfigSchema, cmuEntries, numberedServers } from './cmu.js'
 import type { ConfigEntry } from './entries.js'
@@ -105,8 +106,10 @@ export function requireUtility({ path, content }: HostConfig, utility: UtilityNa
  * check only what lockstep reads, and let other keys pass.
  */
 function parseContent(path: string, text: string): ClientConfig {
-  const utility = /"clusters"\s*:/.test(text) ? 'cloudhsm-cli' : 'cmu'
-  const document = parseJson(text)
+  // CMU 3.4.4 takes comments and trailing commas. CloudHSM CLI isn't known to.
+  const jsonc = parseJsonc(text)
+  const utility = 'clusters' in Object(jsonc) ? 'cloudhsm-cli' : 'cmu'
+  const document = utility === 'cmu' ? jsonc : parseJson(text)
   const issue = SCHEMAS[utility].safeParse(document).error?.issues[0]
   // Return the original document, because zod's copy would have its keys in another order.
   if (issue === undefined) return { utility, document } as ClientConfig

@@ -41,9 +41,14 @@ describe('with CMU', () => {
     expect(stdout).not.toContain('limited')
   })
 
-  test("a server ID is that of the host's config, and the plan names its HSM", async () => {
+  test("a server ID counts the enabled servers of the host's config, and the plan names its HSM", async () => {
     const { source, clone } = await setUp('hsm1.medium')
-    await writeCmuConfig({ hostname: clone.eniIp }, { hostname: source.eniIp })
+    await writeCmuConfig(
+      { hostname: source.eniIp, enable: undefined },
+      { hostname: clone.eniIp },
+      { hostname: clone.eniIp, enable: 'no' },
+      { hostname: source.eniIp },
+    )
     await fleet.fault('missing-user', '--user', 'CU:batch', '--cluster', B)
     const { exitCode, stderr } = await run(
       'users:sync --user batch --from 1 --to 0 --yes --verbose',
@@ -72,8 +77,7 @@ describe('with CMU', () => {
   test.each([
     ["an HSM that AWS doesn't list", '1'],
     ['a disabled server', '2'],
-    ['a server after a disabled one', '3'],
-    ['no server', '4'],
+    ['no server', '3'],
   ])('the server ID of %s is refused', async (_, serverId) => {
     const { source, clone } = await setUp('hsm1.medium')
     const { eniIp: hostname } = clone
@@ -81,7 +85,6 @@ describe('with CMU', () => {
       { hostname: source.eniIp },
       { hostname: '10.0.0.1' },
       { hostname, enable: 'no' },
-      { hostname },
     )
     await fleet.fault('missing-user', '--user', 'CU:batch', '--cluster', B)
     const before = await fleet.state()
@@ -235,6 +238,7 @@ async function setUpWithMutualTls(hsmType = 'hsm2m.medium'): Promise<void> {
 async function writeCmuConfig(...servers: object[]): Promise<void> {
   const defaults = {
     name: 'first',
+    enable: 'yes',
     port: 2225,
     e2e_encryption: { owner_cert_path: path('ca.crt') },
   }
