@@ -26,6 +26,7 @@ import {
   withOtherPassword,
 } from './hsm-testbed.js'
 import { KEY_ASSUMPTIONS } from './key-assumptions.js'
+import { assertQuorumIsReadable } from './utility-commands.js'
 
 /** How long to wait for an HSM that a person has added, and how often to ask AWS about it. */
 const NEW_HSM_WAIT = { limitMs: 20 * 60_000, pollMs: 15_000 }
@@ -57,14 +58,15 @@ const COMMON_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
         // This run hasn't created any user yet.
         for (const user of users.filter(({ name }) => TEST_USER.test(name)))
           testbed.leftoverUsers.add(formatUser(user))
-        await session.readQuorum(target)
+        await assertQuorumIsReadable(session, target)
       }
     },
   },
   {
     id: 'admin',
     claim: 'The admin can log in, and create a user who can log in',
-    basis: 'documented: login, user create, loginHSM, createUser; but no real dialog was seen',
+    basis:
+      'documented: login, user create, loginHSM, createUser; but of the real utilities, only CMU 3.4.4 was run',
     otherwise: "lockstep can't type passwords into this utility.",
     neededBy: EVERY_GROUP,
     isPrerequisite: true,
@@ -146,28 +148,6 @@ const COMMON_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
   },
 ]
 
-const CMU_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
-  {
-    id: 'server-mode',
-    claim: 'listUsers works in server mode',
-    basis: 'assumed: listUsers names no restriction',
-    otherwise: "lockstep can't use one session for several HSMs.",
-    // `users verify` gives each HSM its own session.
-    neededBy: ['check', 'change', 'set', 'sync'],
-    // A rehearsal would take this failure for a lost connection.
-    isPrerequisite: true,
-    async test(testbed) {
-      const [, second] = testbed.targets
-      if (second === undefined) throw new SkipTestError('there is only one HSM')
-      const list = async () => (await testbed.open([testbed.target, second])).listUsers(second)
-      // An empty answer looks like a dropped connection, so only a second one counts.
-      const users = await catchExpected(list().catch(list))
-      // If the HSM doesn't answer in global mode either, this throws, and the question stays open.
-      assert.deepEqual(users, await (await testbed.open([second])).listUsers(second))
-    },
-  },
-]
-
 const CLOUDHSM_CLI_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
   {
     id: 'partial-login',
@@ -239,7 +219,7 @@ const CLOUDHSM_CLI_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
  */
 export const HSM_ASSUMPTIONS: Readonly<Record<UtilityName, readonly Assumption<HsmTestbed>[]>> = {
   'cloudhsm-cli': [...COMMON_ASSUMPTIONS, ...KEY_ASSUMPTIONS, ...CLOUDHSM_CLI_ASSUMPTIONS],
-  cmu: [...COMMON_ASSUMPTIONS, ...CMU_ASSUMPTIONS],
+  cmu: COMMON_ASSUMPTIONS,
 }
 
 /** Returns how many failed logins lock a user on the first target, even if only one HSM counts each. */

@@ -11,6 +11,8 @@ import type { CliAnswer } from '../hsm/cloudhsm-cli/json-answer.js'
 import { toCliUser } from '../hsm/cloudhsm-cli/list-users.js'
 import type { CliSession } from '../hsm/cloudhsm-cli/session.js'
 import { CmuSession } from '../hsm/cmu/session.js'
+import { parseMValue, QUORUM_SERVICES } from '../hsm/cmu/tokens.js'
+import { TestFailure } from './assumption.js'
 
 /**
  * Runs a command of CloudHSM CLI that prepares a test or cleans up, and returns its answer's data.
@@ -44,14 +46,32 @@ export async function sendDeleteUser(
     const answer = await askCli(admin, target, command)
     return answer.succeeded ? [] : [answer.text]
   }
-  const { dialog } = admin
+  const { dialog, servers } = admin
   return dialog.runExclusive([target], async () => {
     const line = `deleteUser ${user.type} ${user.name}`
-    const { prompt, text } = await dialog.typeLine({ line }, ['global', 'retryRollBackIgnore'])
-    if (prompt === 'global') return []
-    await dialog.typeLine({ line: 'I' }, ['global'])
-    return nonBlankLines(text)
+    const reply = await dialog.typeLine({ line }, ['global', 'menu'])
+    const text = await servers.endCommand(reply)
+    return reply.prompt === 'menu' ? nonBlankLines(text) : []
   })
+}
+
+/**
+ * Reads a target's quorums, and fails the test if an HSM refuses CMU's `getMValue`. lockstep's other
+ * commands take such a refusal for "no quorum", so they wouldn't notice it.
+ * @throws {TestFailure | HsmFailure}
+ */
+export async function assertQuorumIsReadable(session: HsmSession, target: Target): Promise<void> {
+  if (!(session instanceof CmuSession)) return void (await session.readQuorum(target))
+  const { dialog, servers } = session
+  for (const service of Object.values(QUORUM_SERVICES)) {
+    const line = `getMValue ${service}`
+    const text = await dialog.read([target], () => servers.query(line, target))
+    if (parseMValue(text, service) !== null) continue
+    // If the HSM is lost, this throws, and the question stays open.
+    await session.ping(target)
+    const quotations = nonBlankLines(text).map((line) => new Quotation(line))
+    throw new TestFailure('UTILITY_FAILED', new Message(`"${line}" failed`, ...quotations))
+  }
 }
 
 /** Kills a session's utility with SIGKILL, so that it can't log out. */

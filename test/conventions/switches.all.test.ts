@@ -31,26 +31,6 @@ afterAll(runUtilitiesInProcess())
 
 for (const [utility, variant] of [
   ['cmu', {}],
-  [
-    'cmu',
-    {
-      promptStyle: 'wide',
-      successLines: false,
-      syncUserWording: 'sibling',
-      createUserWording: 'sentence',
-    },
-  ],
-  [
-    'cmu',
-    {
-      promptStyle: 'spaced',
-      e2eLines: false,
-      ignoringE2eLine: true,
-      modeText: 'E2E',
-      cautionWording: 'cav',
-      cautionBlankLine: true,
-    },
-  ],
   ['cloudhsm-cli', {}],
   [
     'cloudhsm-cli',
@@ -100,7 +80,6 @@ for (const [utility, variant] of [
 }
 
 for (const [utility, variant, fault, kind] of [
-  ['cmu', { unreachableEndsUtility: false }, 'unreachable', 'unreachable'],
   ['cmu', { connectTimeoutMs: 5000 }, 'silent', 'disconnected'],
   ['cloudhsm-cli', { cliUnreachable: 'fail' }, 'unreachable', 'unreachable'],
   ['cloudhsm-cli', { cliTimeoutMs: 5000 }, 'silent', 'not-responding'],
@@ -167,7 +146,7 @@ testWithSwitches(
 )
 
 testWithSwitches(
-  { syncUserOfficers: 'same', syncRefusalLine: false },
+  { syncUserOfficers: 'same' },
   'a rotation sets the password where syncUser fails between two admins',
   async (behaviour) => {
     const admin = { admin: 'second_officer', 'admin-password': 'command:echo TEST-officer-2' }

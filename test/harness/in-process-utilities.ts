@@ -67,10 +67,15 @@ export function runUtilitiesInProcess(): () => void {
 /**
  * Starts a simulated utility on a fake terminal, and any other program on a real pseudo-terminal.
  */
-export function inTerminal(file: string, args: readonly string[], env: Environment): FakeTerminal {
+export function inTerminal(
+  file: string,
+  args: readonly string[],
+  env: Environment,
+  cwd = process.cwd(),
+): FakeTerminal {
   const utility = findUtility(file, args)
-  if (utility === null) return pty.spawn(file, args, { cols: 240, rows: 50, env })
-  return startInFakeTerminal(utility, env, process.cwd())
+  if (utility === null) return pty.spawn(file, args, { cols: 240, rows: 50, env, cwd })
+  return startInFakeTerminal(utility, env, cwd)
 }
 
 /**

@@ -19,7 +19,6 @@ import {
   ADMIN_PASSWORD,
   APP,
   clientOf,
-  DONE,
   failureOf,
   idsOf,
   NEW,
@@ -315,23 +314,37 @@ test("without --config, a cluster's entry needs its ID, a current address, and n
 const IN_SESSION = 'case $(cat session.cfg 2> /dev/null) in *hostname*) ;; *) false ;; esac'
 
 test.each([
-  ['cloudhsm-cli', ['SIGTERM', 'SIGINT', 'SIGHUP']],
-  ['cmu', ['SIGTERM', 'SIGINT']],
-] as const)('%s finishes a write although all of its processes get %j', async (utility, signals) => {
-  const { a, utilityPath, changed } = await startFleet(utility)
+  ['cloudhsm-cli', 'finishes', ['SIGTERM', 'SIGINT', 'SIGHUP'], 'done'],
+  ['cmu', 'leaves unknown', ['SIGTERM'], 'disconnected'],
+] as const)('%s %s a write if all of its processes get %j', async (utility, _, signals, kind) => {
+  const { sim, a, utilityPath, changed } = await startFleet(utility)
   // The wrapper's parent leads the process group.
   const path = await script(`${IN_SESSION} && echo $PPID > "$0.pid"; exec '${utilityPath}' "$@"`)
   const session = await (await clientWith(utility, path)).open([a], new AbortController().signal)
   // CMU's first login starts a trial session, which overwrites the file.
   const group = Number.parseInt(await readFile(`${path}.pid`, 'utf8'), 10)
   await session.login(a, ADMIN, ADMIN_PASSWORD, SEND)
-  const beforeSend = async () => {
-    for (const signal of signals) process.kill(-group, signal)
-  }
-  expect(
-    await session.setPassword(a, APP, NEW, { beforeSend }).finally(() => session.close()),
-  ).toEqual(DONE)
+  using _listening = onHsmRequest((operation) => {
+    if (operation === 'change') for (const signal of signals) process.kill(-group, signal)
+  })
+  if (utility === 'cmu') await sim.fault('die-after')
+  const write = session.setPassword(a, APP, NEW, SEND).finally(() => session.close())
+  expect(await write.catch((error) => error)).toMatchObject({ kind })
   expect(await changed()).toEqual(idsOf(a))
+})
+
+test("a session doesn't wait for CMU's sleep after quit", async () => {
+  const { a, utilityPath } = await startFleet('cmu')
+  const transcript = new Transcript()
+  const path = await script(`'${utilityPath}' "$@"; touch "$0.awoke"`)
+  const client = await clientWith('cmu', path, { transcript })
+  const session = await client.open([a], new AbortController().signal)
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
+  const closed = session.close()
+  while (!transcript.format('test').includes('disconnecting')) await setImmediate()
+  jest.advanceTimersByTime(200)
+  await closed
+  expect(existsSync(`${path}.awoke`)).toBe(false)
 })
 
 test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by itself', async () => {

@@ -3,7 +3,7 @@ import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import type { ClusterId } from '../../src/core/ids.js'
 import { type Clock, systemClock } from '../../src/core/io/clock.js'
 import type { Cluster } from '../../src/core/model/cluster.js'
-import { findUser } from '../../src/core/model/hsm-user.js'
+import { findUser, type HsmUser } from '../../src/core/model/hsm-user.js'
 import { Secret } from '../../src/core/text/secret.js'
 import type { UnsignedToken } from '../../src/hsm/api/hsm-client.js'
 import { SessionPool } from '../../src/hsm/api/session-pool.js'
@@ -326,6 +326,74 @@ describe('cmu', () => {
     expect(findUser(await session.listUsers(b), APP)).toBeDefined()
   })
 
+  test('syncUser is confirmed only after beforeSend, so nothing is copied if that throws', async () => {
+    const { sim, a, b, openAsAdmin, changed } = await startFleet('cmu')
+    const session = await openAsAdmin(a, b)
+    await session.setPassword(a, APP, NEW, SEND)
+    const user = findUser(await session.listUsers(a), APP) as HsmUser
+    using send = jest.spyOn(TerminalDriver.prototype, 'send')
+    const error = new Error('taken over')
+    const beforeSend = () => Promise.reject(error)
+    await expect(session.replicate(a, b, user, { beforeSend })).rejects.toBe(error)
+    expect(send).toHaveBeenLastCalledWith({ line: `syncUser ${user.userId} 1` })
+    expect(await changed()).toEqual(idsOf(a))
+    expect(await operationsOf(sim, a)).not.toHaveProperty('extract')
+  })
+
+  test.each([
+    ['extract', 0],
+    ['insert', 1],
+  ] as const)("a connection that is lost in syncUser's %s is blamed on its own HSM", async (operation, index) => {
+    const { sim, a, b, openAsAdmin } = await startFleet('cmu')
+    const session = await openAsAdmin(a, b)
+    const user = findUser(await session.listUsers(a), APP) as HsmUser
+    await sim.fault('drop', '--operation', operation)
+    expect(await failureOf(session.replicate(a, b, user, SEND))).toMatchObject({
+      kind: 'disconnected',
+      where: { hsmIds: [idsOf(a, b)[index]] },
+    })
+  })
+
+  test.each([
+    ['one HSM, which has menus', 1],
+    ['two HSMs', 2],
+  ])('in a session with %s, a busy HSM is waited for at getMValue and getToken', async (_, count) => {
+    const { sim, a, b, io, openAsAdmin } = await startFleet('cmu', { cluster: { quorum: 2 } })
+    const session = await openAsAdmin(...[b, a].slice(0, count))
+    await sim.fault('busy', '--hsm', b.id, '--times', '1')
+    expect(await session.readQuorum(b)).toEqual({ change: 2, replicate: 0 })
+    await sim.fault('busy', '--hsm', b.id, '--times', '1')
+    expect((await session.requestApproval(b, 'change', ADMIN)).digests).toHaveLength(1)
+    expect(io.events.filter(({ type }) => type === 'wait-started')).toHaveLength(2)
+  })
+
+  test.each([
+    'busy',
+    'unreachable',
+  ])("getMValue doesn't ask another HSM, which is %s", async (fault) => {
+    const { sim, a, b, open } = await startFleet('cmu', { cluster: { quorum: 2 } })
+    const session = await open([a, b])
+    await sim.fault(fault, '--hsm', a.id)
+    expect(await session.readQuorum(b)).toMatchObject({ change: 2 })
+  })
+
+  test('a refused getMValue counts as no quorum, and its menu is aborted', async () => {
+    const { sim, a, open } = await startFleet('cmu', { cluster: { quorum: 2 } })
+    const session = await open([a])
+    await sim.fault('refuse', '--operation', 'quorum')
+    expect(await session.readQuorum(a)).toEqual({ change: 0, replicate: 0 })
+    expect(await session.login(a, APP, OLD, SEND)).toEqual(DONE)
+  })
+
+  test("an admin whose type is PCO goes by CO, since CMU's commands reject PCO", async () => {
+    const { a, open, changed } = await startFleet('cmu')
+    const session = await open([a])
+    const admin = { ...ADMIN, type: 'PCO' } as const
+    expect(await session.login(a, admin, ADMIN_PASSWORD, SEND)).toEqual(DONE)
+    await session.setPassword(a, admin, NEW, SEND)
+    expect(await changed('CO:admin')).toEqual(idsOf(a))
+  })
+
   test("an admin's name can't add words to getToken, nor an approver's lines to the approval file", async () => {
     const { a, openAsAdmin } = await startFleet('cmu')
     const session = await openAsAdmin(a)
@@ -349,7 +417,7 @@ describe('cmu', () => {
 })
 
 /** The simulator's switches with which the utilities' output says the least. */
-const behaviour = { errorTexts: 'nonsense', successLines: false }
+const behaviour = { errorTexts: 'nonsense' }
 
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s with nonsense for every error', (utility) => {
   test('a wrong password is a refused login', async () => {
@@ -608,6 +676,11 @@ test('"HSM is disconnected" at an open port points to mutual TLS (pix-proxy-samp
   await sim.fault('mtls')
   expect(await failureOf(open([a]))).toMatchObject({ kind: 'turned-away' })
 })
+
+/** Returns how often a target of CMU has got each operation. */
+async function operationsOf(sim: RunningFleet, { id }: Target) {
+  return (await sim.state({ counters: true })).hsms.find(({ hsmId }) => hsmId === id)?.operations
+}
 
 /** Returns the highest count of failed logins that any user has on any HSM. */
 async function maxFailedLogins(sim: RunningFleet): Promise<number> {

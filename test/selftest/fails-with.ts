@@ -4,7 +4,6 @@ import type { Switches } from '../../src/simulator/core/switches.js'
 export const FAILS_WITH: Readonly<Record<string, Partial<Switches>>> = {
   'same-password': { acceptsSamePassword: false },
   'failure-count': { loginResetsFailures: false },
-  'server-mode': { listUsersInServerMode: false },
   'partial-login': { cliLoginRefusedByOne: 'success' },
   'lost-hsm': { cliQuorumsNeedEveryHsm: false, cliLostInHsmInfo: 'listed' },
   'copy-twice': { cliCopyKeepsReference: false },

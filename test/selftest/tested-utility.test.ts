@@ -71,6 +71,16 @@ test('a rehearsal uses no hook, receiver, password, state or secret of lockstep.
   await expectNothingLeft()
 })
 
+test.each([
+  ['busy --times 1', 'passed', 'known'],
+  ['refuse --operation quorum', 'failed', 'known'],
+  ['drop --operation quorum', 'inconclusive', 'nonsense'],
+])("after the fault %s, the outcome of CMU's test connect is %s", async (fault, outcome, errorTexts) => {
+  const { sim, lastOutcome } = await openSelftestWorkspace('cmu', { errorTexts })
+  await sim.fault(...fault.split(' '))
+  expect(await lastOutcome(`${BOTH} --only connect`)).toBe(outcome)
+})
+
 test("--only connect doesn't read the admin's password", async () => {
   const { run } = await openSelftestWorkspace('cmu')
   expect((await run(`${BOTH} --only connect`, '')).exitCode).toBe(0)

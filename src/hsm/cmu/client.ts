@@ -9,7 +9,7 @@ import { Dialog } from '../common/dialog.js'
 import { findProgram, notStartedError, startProgram } from '../common/program.js'
 import { explainFailedStart, routeTargets } from '../common/routes.js'
 import { SessionFolder } from '../common/session-folder.js'
-import { findCmuPrompt } from './screens.js'
+import { DISCONNECTING, findCmuPrompt } from './screens.js'
 import { type CmuDialog, CmuServers } from './servers.js'
 import { CmuSession } from './session.js'
 
@@ -17,7 +17,7 @@ import { CmuSession } from './session.js'
  * Output that shows that CMU itself has started: its prompt, or its banner, which begins before CMU
  * connects to an HSM.
  */
-const CMU_STARTED = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
+const CMU_STARTED = /Connect(?:ing|ed) to (?:the )?server|aws-cloudhsm ?>/
 /** How long CMU itself waits for a connection. */
 const CONNECT_TIMEOUT_MS = 120_000
 /** The default response timeout. */
@@ -38,7 +38,7 @@ export class CmuClient implements HsmClient {
     this.responseTimeoutMs = options.responseTimeoutMs ?? RESPONSE_TIMEOUT_MS
   }
 
-  /** Checks that CMU is installed, and returns null, because CMU prints no version. */
+  /** Checks that CMU is installed, and returns null, because its `-v` prints the same in all versions. */
   async readVersion(): Promise<null> {
     await findProgram(this.options)
     return null
@@ -54,9 +54,7 @@ export class CmuClient implements HsmClient {
     if (this.#asksForPasswords) return
     const { dialog } = await this.#connect([target], signal)
     const { prompt } = await dialog
-      .read([target], () =>
-        dialog.typeLine({ line: DUMMY_LOGIN }, ['password', 'global', 'retryIgnoreAbort']),
-      )
+      .read([target], () => dialog.typeLine({ line: DUMMY_LOGIN }, ['password', 'global', 'menu']))
       .finally(() => dialog.close())
     this.#asksForPasswords = prompt === 'password'
     if (this.#asksForPasswords) return
@@ -106,12 +104,12 @@ export class CmuClient implements HsmClient {
     const folder = new SessionFolder()
     const driver = startProgram(
       program,
-      { findPrompt: findCmuPrompt },
+      { findPrompt: findCmuPrompt, disconnecting: DISCONNECTING },
       {
         args: [folder.write('session.cfg', JSON.stringify(config, null, 2))],
         cwd: folder.path,
         // Don't ignore SIGHUP. If lockstep is killed, that signal must end CMU, which isn't known
-        // to exit at the end of its input.
+        // to exit at the end of its input. CMU 3.4.4 ends at the other two signals all the same.
         ignoredSignals: ['INT', 'TERM'],
       },
     )

@@ -17,7 +17,7 @@ const ROW = new RegExp(
  * Reads one server's users from the reply of `listUsers`. Rows are split at blanks, because column
  * offsets differ between versions. Names keep their control characters, so that two names that only
  * look alike remain two users.
- * Source: AWS CloudHSM User Guide, `listUsers`; public transcripts.
+ * Source: CMU 3.4.4, and public transcripts of other versions.
  * @returns null if the reply shows nothing for that server
  * @throws {UnexpectedOutputError} if a row is malformed, missing or duplicated
  */

@@ -21,7 +21,7 @@ const REASONS: readonly (readonly [RegExp, RefusalReason])[] = [
   [/RET_USER_LOGIN_FAILURE/, 'login-refused'],
 ]
 const FAILURE = /\bfailed\b|HSM Error|\bError:|doesn't exist|already (?:created|exists)/i
-const CONNECTION_LOST = /connection|communication|disconnect|\blost\b/i
+const CONNECTION_LOST = /connection|communication|disconnect|\blost\b|ssl (?:read|write) failed/i
 /** Words that mean that the HSM may still be working on the command. */
 const UNFINISHED = /time.?out|timed out|in progress/i
 /**
@@ -29,7 +29,7 @@ const UNFINISHED = /time.?out|timed out|in progress/i
  * which could look like an error message.
  */
 const ANNOUNCEMENT = /^(?:Changing password for|Creating User) \S+ ?\(\w+\) on \d+ nodes$/
-const MASKED_OBJECT = /^(Extract|Insert)MaskedObject: (0x[0-9a-f]+) !$/i
+const MASKED_OBJECT = /^(?:Extract|Insert)MaskedObject: (0x[0-9a-f]+) !$/i
 
 /** Returns the refusal in `text`, if its message is known. */
 export function parseRefusal(text: string): (UtilityResult & { kind: 'refused' }) | null {
@@ -53,18 +53,10 @@ export function findLostConnection(text: string): string | undefined {
  * Returns the result of a command that went to one server. Global mode prints `<command> success on
  * server N(<label>)`, or `<command> on server N(<label>) success` in one public transcript. Server
  * mode prints `<command> success`.
- * Sources: AWS CloudHSM User Guide, `syncUser`, `syncKey`; for `loginHSM`, Alibaba Cloud's guide to
- * `hsm_mgmt_tool`, which is another build of the same program.
- * @param needsSuccessLine false for `changePswd` and `createUser`, whose samples in the guide have
- *   no success line. An otherwise empty reply then counts as success too.
+ * Source: CMU 3.4.4.
  * @throws {UnexpectedOutputError} if the reply names another server
  */
-export function parseResult(
-  reply: string,
-  command: string,
-  server: ServerName,
-  needsSuccessLine = true,
-): UtilityResult {
+export function parseResult(reply: string, command: string, server: ServerName): UtilityResult {
   const text = withoutAnnouncement(reply).join('\n')
   for (const [, serverId, label] of text.matchAll(/\bon (?:server|node) (\d+)\(([^()]*)\)/g)) {
     if (Number(serverId) === server.serverId && label === server.label) continue
@@ -72,7 +64,7 @@ export function parseResult(
   }
   const onServer = String.raw`on server \d+\([^)]*\)`
   const success = new RegExp(`^${command} (?:success(?: ${onServer})?|${onServer} success)$`, 'i')
-  return resultOf(text, matchLines(text, success).length > 0 || (!needsSuccessLine && text === ''))
+  return resultOf(text, matchLines(text, success).length > 0)
 }
 
 /**
@@ -91,17 +83,12 @@ export function parseLogin(
 }
 
 /**
- * Returns the result of `syncUser`. Success needs the code 0 from both the extract and the insert
- * step, and a success line.
- * Source: AWS CloudHSM User Guide, `syncUser`; for the other wording, Oracle's guide to
- * `user_mgmt_util`, which is another build of the same program.
+ * Returns the result of `syncUser`. CMU 3.4.4 prints only `syncUser success`. The sample in AWS's
+ * guide also has a code for each of the command's two steps, and any such code must be 0.
  */
 export function parseSyncUser(text: string): UtilityResult {
-  const codes = new Map(
-    matchLines(text, MASKED_OBJECT).map(([, step, code]) => [step?.toLowerCase(), Number(code)]),
-  )
-  const hasSuccessLine = matchLines(text, /^(?:syncUser success|User sync Success)$/i).length > 0
-  return resultOf(text, hasSuccessLine && codes.get('extract') === 0 && codes.get('insert') === 0)
+  const hasErrorCode = matchLines(text, MASKED_OBJECT).some(([, code]) => Number(code) !== 0)
+  return resultOf(text, matchLines(text, /^syncUser success$/i).length > 0 && !hasErrorCode)
 }
 
 /** Classifies a reply. It's `done` only if it looks done and has no error message either. */

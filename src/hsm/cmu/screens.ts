@@ -6,8 +6,7 @@ import { matchLines } from '../pty/output.js'
 /**
  * CMU's prompts. Each pattern must match a whole line, because the same words may also appear in an
  * echo, a reply or a user's name.
- * Source: AWS CloudHSM User Guide (global and server prompts, caution block, menus) and public
- * transcripts.
+ * Source: CMU 3.4.4. The patterns also allow the spacing of AWS's guide.
  */
 const PROMPTS = {
   global: /^aws-cloudhsm ?> ?$/,
@@ -18,9 +17,8 @@ const PROMPTS = {
   /** AWS's guide shows this prompt both on its own line and after a sentence. */
   filename: /^(?:.*\. ?)?Enter filename: ?$/,
   continue: /^\s*Do you want to continue ?\(y\/n\) ?\? ?$/,
-  retryIgnoreAbort: /^\s*Retry\/Ignore\/Abort\?\(R\/I\/A\): ?$/,
-  /** The menu after a failed `deleteUser`, which only the selftest sends. */
-  retryRollBackIgnore: /^\s*Retry\/rollBack\/Ignore\?\(R\/B\/I\): ?$/,
+  /** What CMU asks after a command has failed on a server. `deleteUser` offers no Ignore. */
+  menu: /^\s*Retry\/(?:Ignore\/)?Abort\?\(R\/(?:I\/)?A\): ?$/,
 } as const
 
 /** The name of a prompt at which CMU waits for input. */
@@ -39,11 +37,15 @@ export function serverIdOfPrompt(line: string): number | null {
   return serverId === undefined ? null : Number(serverId)
 }
 
-/** What CMU printed before its first prompt. The strings are the servers' addresses. */
+/** What CMU prints after `quit`. Version 3.4.4 then disconnects, and sleeps for five seconds. */
+export const DISCONNECTING = /disconnecting from servers/
+
+/** What CMU printed before its first prompt. */
 interface Banner {
-  readonly connected: readonly string[]
-  readonly failed: readonly string[]
-  /** The server that CMU is still waiting for, if any. CMU connects to one server at a time. */
+  /**
+   * The address of the server that CMU hasn't finished connecting to, if any. CMU connects to one
+   * server at a time, and exits at the first that fails.
+   */
   readonly connecting: string | null
   /** Whether CMU is in limited commands mode, without the secure channel to the HSM. */
   readonly limited: boolean
@@ -51,29 +53,24 @@ interface Banner {
 
 const CONNECTING = /^Connecting to server '[^']*': hostname '([^']*)'/
 const CONNECTED = /^Connected to server '[^']*': hostname '([^']*)', port \d+/
-const FAILED = /^Connection to server ([^\s(]+)\s*(?:\(([^)]*)\))? on port \d+ failed/
 const LIMITED = /limited commands mode|E2E Session failed|Enabling E2E failed/
 
 /**
- * Reads which servers CMU has connected to.
- * Source: AWS CloudHSM User Guide, getting started; an older page for the failure; public
- * transcripts for limited mode.
+ * Reads how far CMU has got with its connections.
+ * Source: CMU 3.4.4.
  */
 export function parseBanner(text: string): Banner {
-  const addresses = (pattern: RegExp) =>
-    matchLines(text, pattern).map((match) => match[2] ?? match[1] ?? '')
-  const connected = addresses(CONNECTED)
-  const failed = addresses(FAILED)
-  const finished = new Set([...connected, ...failed])
-  const connecting = addresses(CONNECTING).find((address) => !finished.has(address)) ?? null
-  return { connected, failed, connecting, limited: LIMITED.test(text) }
+  const addresses = (pattern: RegExp) => matchLines(text, pattern).map(([, address]) => address)
+  const connected = new Set(addresses(CONNECTED))
+  const connecting = addresses(CONNECTING).find((address) => !connected.has(address)) ?? null
+  return { connecting, limited: LIMITED.test(text) }
 }
 
 /** What `info server` shows about the HSM behind a server ID. */
 interface ServerInfo {
   readonly hostname: string
   readonly hsmId: HsmId
-  /** The state of the connection. `Connected` is the only value that we know of. */
+  /** The state of the connection. CMU 3.4.4 shows `Connected` even after it has lost one. */
   readonly state: string
 }
 
@@ -84,9 +81,8 @@ interface ServerInfo {
 const ROW = /^\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/
 
 /**
- * Reads the reply of `info server N`. Its first column isn't used, because a documented sample
- * shows 0 for server 1.
- * Source: AWS CloudHSM User Guide, `info`.
+ * Reads the reply of `info server N`.
+ * Source: CMU 3.4.4.
  * @throws {UnexpectedOutputError} if no row has an HSM ID
  */
 export function parseInfoServer(text: string): ServerInfo {

@@ -29,21 +29,14 @@ export class CmuServers {
   async connect(): Promise<void> {
     const { dialog, targets } = this
     const waitingFor: WaitingFor = (output) => {
-      const { failed, connecting } = parseBanner(output)
-      return targets.filter((target) => addressOf(target) === (failed[0] ?? connecting))
+      const { connecting } = parseBanner(output)
+      return targets.filter((target) => addressOf(target) === connecting)
     }
-    const banner = parseBanner((await dialog.begin(targets, waitingFor)).text)
-    await dialog.runExclusive(targets, async () => {
-      const missing = targets.find((target) => !banner.connected.includes(addressOf(target)))
-      if (banner.limited)
-        throw new UnexpectedOutputError(
-          'CMU runs in limited commands mode. Check owner_cert_path in its client config.',
-        )
-      if (missing !== undefined)
-        throw await dialog.explainFailure('not-responding', "CMU couldn't connect to this HSM.", [
-          missing,
-        ])
-    })
+    if (parseBanner((await dialog.begin(targets, waitingFor)).text).limited)
+      throw dialog.failure(
+        'not-understood',
+        'CMU runs in limited commands mode. Check owner_cert_path in its client config.',
+      )
     for (const target of targets) await dialog.read([target], () => this.#verifyIdentity(target))
   }
 
@@ -83,8 +76,16 @@ export class CmuServers {
     this.#selectedId = null
   }
 
-  /** Returns a reply's text, after checking that its prompt still shows the selected server. */
-  textOf({ promptLine, text }: Reply<CmuPrompt>): string {
+  /**
+   * Ends a command, and returns all that it has printed since its last input. If the command has
+   * failed and waits at a menu, this aborts it, so that it goes to no other server.
+   * @throws {UnexpectedOutputError} if the prompt no longer shows the selected server
+   */
+  async endCommand({ prompt, promptLine, text }: Reply<CmuPrompt>): Promise<string> {
+    if (prompt === 'menu') {
+      const aborted = await this.dialog.typeLine({ line: 'A' }, ['global', 'server'])
+      return `${text}\n${await this.endCommand(aborted)}`
+    }
     if (serverIdOfPrompt(promptLine) !== this.#selectedId)
       throw new UnexpectedOutputError("CMU's prompt shows a different server than the selected one")
     return text
@@ -97,8 +98,8 @@ export class CmuServers {
   async query(line: string, target?: Target): Promise<string> {
     if (target === undefined) await this.selectAll()
     const prompt = target === undefined ? 'global' : await this.select(target)
-    const text = this.textOf(await this.dialog.typeLine({ line }, [prompt]))
-    await this.#throwIfBusyOrLost(text)
+    const text = await this.endCommand(await this.dialog.typeLine({ line }, [prompt, 'menu']))
+    await this.#throwIfBusyOrLost(text, target)
     return text
   }
 
@@ -107,16 +108,11 @@ export class CmuServers {
    * @throws {HsmFailure}
    */
   async listUsers(target: Target): Promise<readonly HsmUser[]> {
-    const { text, verbatim } = await this.dialog.typeLine({ line: 'listUsers' }, [
-      await this.select(target),
-    ])
-    await this.#throwIfBusyOrLost(
-      text
-        .split('\n')
-        .filter((line) => !isUserRow(line))
-        .join('\n'),
-    )
-    const users = parseListUsers(verbatim, this.nameOf(target))
+    const prompt = await this.select(target)
+    const reply = await this.dialog.typeLine({ line: 'listUsers' }, [prompt, 'menu'])
+    const lines = (await this.endCommand(reply)).split('\n')
+    await this.#throwIfBusyOrLost(lines.filter((line) => !isUserRow(line)).join('\n'), target)
+    const users = parseListUsers(reply.verbatim, this.nameOf(target))
     if (users !== null) return users
     throw await this.dialog.explainFailure(
       'disconnected',
@@ -125,18 +121,16 @@ export class CmuServers {
     )
   }
 
-  /** Throws an `HsmFailure` if `text` says that an HSM is busy or was lost. */
-  async #throwIfBusyOrLost(text: string): Promise<void> {
+  /**
+   * Throws an `HsmFailure` if `text` says that an HSM is busy or was lost. CMU's messages for that
+   * name no server, so the failure names `target`, or else the targets of the running command.
+   */
+  async #throwIfBusyOrLost(text: string, target?: Target): Promise<void> {
+    const suspects = target && [target]
     const refusal = parseRefusal(text)
-    if (refusal?.reason === 'busy') throw this.dialog.failure('busy', refusal.text)
+    if (refusal?.reason === 'busy') throw this.dialog.failure('busy', refusal.text, suspects)
     const line = findLostConnection(text)
-    if (line === undefined) return
-    const suspects = this.targets.filter((target) => line.includes(`(${addressOf(target)})`))
-    throw await this.dialog.explainFailure(
-      'disconnected',
-      line,
-      suspects.length > 0 ? suspects : undefined,
-    )
+    if (line !== undefined) throw await this.dialog.explainFailure('disconnected', line, suspects)
   }
 
   /** Checks with `info server` that CMU is connected to the HSM that AWS lists at this address. */

@@ -1,4 +1,4 @@
-import type { HsmUser, HsmUserRef } from '../../core/model/hsm-user.js'
+import { type HsmUser, type HsmUserRef, normalizeUserType } from '../../core/model/hsm-user.js'
 import type { Secret } from '../../core/text/secret.js'
 import {
   type ApprovalToken,
@@ -28,8 +28,10 @@ import {
   signedCmuMfaToken,
 } from './tokens.js'
 
-/** The flag of `delToken` that deletes all tokens of a user. */
+/** The flag of `delToken` that deletes all tokens of the logged-in admin. */
 const DELETE_ALL = 4
+/** The answer to "Do you want to continue(y/n)?". CMU sends a write only after this answer. */
+const CONFIRMATION: Question<CmuPrompt> = { prompts: ['continue'], answer: 'y' }
 
 /**
  * A session of CMU. Logins and writes go to one HSM at a time, and passwords are typed at prompts.
@@ -71,14 +73,13 @@ export class CmuSession implements UtilitySession {
   }
 
   /**
-   * Reads how many approvals a service needs. It asks in global mode, because the reply in server
-   * mode isn't documented.
+   * Reads how many approvals a service needs. It asks only this HSM, because in global mode, a
+   * failure of any other would end the command too.
    */
   async #readMValue(target: Target, service: number): Promise<number> {
-    const values = parseMValue(await this.servers.query(`getMValue ${service}`), service)
-    const value = values.get(this.servers.nameOf(target).serverId)
-    // A missing value means either no quorum or a lost HSM. `listUsers` throws if the HSM is lost.
-    if (value === undefined) await this.servers.listUsers(target)
+    const value = parseMValue(await this.servers.query(`getMValue ${service}`, target), service)
+    // A missing value counts as no quorum, unless `listUsers` finds that the HSM is lost.
+    if (value === null) await this.servers.listUsers(target)
     return value ?? 0
   }
 
@@ -133,7 +134,7 @@ export class CmuSession implements UtilitySession {
     return this.#sendWithPassword('createUser', target, user, password, options)
   }
 
-  /** Selects the server of `from`, and sends `syncUser` there to copy a user to `to`. */
+  /** Selects the server of `from`, and confirms a `syncUser` there that copies a user to `to`. */
   async replicate(
     from: Target,
     to: Target,
@@ -144,7 +145,7 @@ export class CmuSession implements UtilitySession {
     const line = `syncUser ${userId} ${this.servers.nameOf(to).serverId}`
     // This session's server IDs come from a temporary config, so show the ID that people know.
     const shownCommand = `syncUser ${userId} ${this.shownServerId(to) ?? to.id}`
-    const command = { line, questions: [], beforeSend: () => beforeSend(shownCommand) }
+    const command = { line, questions: [CONFIRMATION], beforeSend: () => beforeSend(shownCommand) }
     return this.#send([to, from], command, parseSyncUser, from)
   }
 
@@ -161,7 +162,7 @@ export class CmuSession implements UtilitySession {
     return this.dialog.read([target], async () => {
       // If another run of the same admin is using the earlier token, deleting it pauses that run.
       if ((await readValidity()) !== null)
-        await this.servers.query(`delToken ${service} ${name} ${DELETE_ALL}`, target)
+        await this.servers.query(`delToken ${DELETE_ALL}`, target)
       const id = this.#folder.newTokenName()
       const text = await this.servers.query(`getToken ${service} ${name} ${id}`, target)
       const result = this.#parseResult(text, 'getToken', target)
@@ -222,12 +223,10 @@ export class CmuSession implements UtilitySession {
     const questions: Question<CmuPrompt>[] = [
       { prompts: ['newPassword', 'password'], answer: password },
       { prompts: ['repeatPassword'], answer: password },
-      { prompts: ['continue'], answer: 'y' },
+      CONFIRMATION,
     ]
     const dialogCommand = { line, questions, beforeSend: () => beforeSend(command) }
-    return this.#send([target], dialogCommand, (text, answered) =>
-      parseResult(text, command, this.servers.nameOf(target), answered < questions.length),
-    )
+    return this.#send([target], dialogCommand, (text) => this.#parseResult(text, command, target))
   }
 
   /**
@@ -245,15 +244,13 @@ export class CmuSession implements UtilitySession {
       const mode = await this.servers.select(selectedTarget)
       const { reply, answered } = await this.dialog.sendCommand({
         ...command,
-        ends: [mode, 'retryIgnoreAbort'],
+        ends: [mode, 'menu'],
       })
-      // CMU shows its Retry/Ignore/Abort menu after a failure. The command went to only one server,
-      // so aborting changes nothing more.
-      const abortReply =
-        reply.prompt === mode ? null : await this.dialog.typeLine({ line: 'A' }, [mode])
-      const text = `${abortReply ? `${reply.text}\n` : ''}${this.servers.textOf(abortReply ?? reply)}`
-      const result = interpret(text, answered)
-      if (result.kind !== 'done' || (answered === command.questions.length && !abortReply))
+      const result = interpret(await this.servers.endCommand(reply), answered)
+      if (
+        result.kind !== 'done' ||
+        (answered === command.questions.length && reply.prompt === mode)
+      )
         return result
       throw new UnexpectedOutputError('the command ended early without an error')
     }
@@ -265,6 +262,7 @@ export class CmuSession implements UtilitySession {
   }
 }
 
+/** Returns a user's type and name for a command. CMU 3.4.4 rejects the type PCO, and takes CO. */
 function userArgs({ type, name }: HsmUserRef): string {
-  return `${requireOneWord(type)} ${requireOneWord(name)}`
+  return `${requireOneWord(normalizeUserType(type))} ${requireOneWord(name)}`
 }

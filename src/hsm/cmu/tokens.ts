@@ -20,7 +20,7 @@ export function readCmuQuorumToken(file: Uint8Array): UnsignedToken {
 
 /**
  * Returns the content of the file that `approveToken` reads.
- * Source: AWS CloudHSM User Guide, quorum authentication.
+ * Source: AWS CloudHSM User Guide, quorum authentication. CMU 3.4.4 accepts it.
  */
 export function formatApprovalFile(
   token: string,
@@ -39,7 +39,7 @@ export function formatApprovalFile(
   ].join('\n')
 }
 
-/** The file that `loginHSM -2fa` writes. Source: AWS CloudHSM User Guide, `reference-2fa`. */
+/** The file that `loginHSM -2fa` writes. Source: CMU 3.4.4. */
 const mfaFileSchema = z.looseObject({
   Data: z.array(z.looseObject({ HsmId: z.string(), Digest: digestSchema })).min(1),
 })
@@ -68,12 +68,13 @@ export function signedCmuMfaToken(file: Uint8Array, signatures: readonly Uint8Ar
 /**
  * Reads from the reply of `listTokens` how many seconds the admin's token for a service is still
  * valid. Returns the shortest time if there are several tokens, and null if there is none.
- * Source: AWS CloudHSM User Guide, `listTokens`.
+ * Source: AWS CloudHSM User Guide, `listTokens`. Among the messages of CMU 3.4.4, the line for an
+ * expired token has a space before its colon.
  */
 export function parseTokenValidity(text: string, admin: string, service: number): number | null {
   const times = text.split(/\bService:/).flatMap((token) => {
     const user = /\bUser:(.*)/.exec(token)?.[1]?.trim() ?? ''
-    const seconds = /Token Validity: (\d+) sec/.exec(token)?.[1]
+    const seconds = /Token Validity ?: (\d+) sec/.exec(token)?.[1]
     const isOwn = Number(firstLine(token)) === service && sameName(user, admin)
     return isOwn && seconds ? Number(seconds) : []
   })
@@ -82,22 +83,20 @@ export function parseTokenValidity(text: string, admin: string, service: number)
 
 /**
  * CMU's numbers for the services that a quorum can guard. Service 3 covers creating, deleting and
- * changing users. AWS doesn't document service 2, but the vendor's published source calls it
- * cloning, so it may apply to `syncUser`.
+ * changing users. AWS doesn't document service 2, but CMU 3.4.4 calls it `CLONING`, so it may apply
+ * to `syncUser`.
  */
 export const QUORUM_SERVICES = { change: 3, replicate: 2 } as const
 
-const M_VALUE_LINE = /^MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]$/
+/** Matches `…[USER_MGMT] on server 0 : [2]` in global mode, and `…[USER_MGMT]: 2` in server mode. */
+const M_VALUE_LINE = /^MValue of service (\d+)\[\w*\](?: on server \d+)? ?: ?\[?(\d+)\]?$/
 
 /**
- * Reads the reply of `getMValue <service>`: approvals needed, by server ID. A server without a
- * readable line is left out.
- * Source: AWS CloudHSM User Guide, quorum authentication, `getMValue`.
+ * Reads from one server's reply to `getMValue <service>` how many approvals that service needs.
+ * Returns null if the reply has no such value.
+ * Source: CMU 3.4.4.
  */
-export function parseMValue(text: string, service: number): ReadonlyMap<number, number> {
-  return new Map(
-    matchLines(text, M_VALUE_LINE)
-      .filter((match) => Number(match[1]) === service)
-      .map((match) => [Number(match[2]), Number(match[3])]),
-  )
+export function parseMValue(text: string, service: number): number | null {
+  const line = matchLines(text, M_VALUE_LINE).find((match) => Number(match[1]) === service)
+  return line === undefined ? null : Number(line[2])
 }

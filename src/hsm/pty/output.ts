@@ -15,6 +15,8 @@ export interface OutputSyntax<Name extends string> {
    * Removes the program's log from whole lines. Returns null if the text ends inside a log entry.
    */
   readonly withoutLog?: (text: string) => string | null
+  /** What the program prints when it disconnects after `quit`, if it then takes long to exit. */
+  readonly disconnecting?: RegExp
 }
 
 /** One line to type. `hidden` marks a password. */

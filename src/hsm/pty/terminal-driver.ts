@@ -44,6 +44,8 @@ const TICK_MS = 250
  * `docker pause` or a snapshot. That time doesn't count toward the limits.
  */
 const FROZEN_MS = 1_000
+/** How long a program gets to close its connections, once it has said that it disconnects. */
+const DISCONNECT_MS = 200
 
 /**
  * What `sudo`, `su` and `ssh` ask before they start a program. lockstep can't answer any of these
@@ -190,16 +192,23 @@ export class TerminalDriver<Name extends string> {
   }
 
   /**
-   * Types `quit` and waits for the program to end. The program is killed after `timeoutMs`, or at
-   * once if `quit` is null.
+   * Types `quit` and waits for the program to end. The program is killed after `timeoutMs`, shortly
+   * after it has said that it disconnects, or at once if `quit` is null.
    */
   async close(quit: string | null, timeoutMs: number): Promise<void> {
     if (this.hasEnded) return
-    if (quit === null) this.terminal.kill()
-    else this.send({ line: quit })
-    const timer = setTimeout(() => this.terminal.kill(), timeoutMs)
+    const kill = () => this.terminal.kill()
+    const timers = [setTimeout(kill, timeoutMs)]
+    if (quit === null) kill()
+    else {
+      this.#wake = () => {
+        if (this.syntax.disconnecting?.test(this.lastOutput()))
+          timers.push(setTimeout(kill, DISCONNECT_MS))
+      }
+      this.send({ line: quit })
+    }
     await this.ended
-    clearTimeout(timer)
+    for (const timer of timers) clearTimeout(timer)
   }
 
   /**

@@ -68,7 +68,7 @@ const AWS_SWITCHES = {
 const UTILITY_SWITCHES = {
   /**
    * Which error messages the utilities print. `nonsense` replaces each line of every error message
-   * by the same meaningless words. Prompts, JSON and the codes of `syncUser` stay.
+   * by the same meaningless words. Prompts and JSON stay.
    */
   errorTexts: z.enum(['known', 'nonsense']).default('known'),
   /**
@@ -155,35 +155,11 @@ const CLI_SWITCHES = {
 
 /** The switches that change CMU. */
 const CMU_SWITCHES = {
-  /** Whether CMU exits if an HSM is unreachable at startup. */
-  unreachableEndsUtility: z.boolean().default(true),
-  /** How long CMU waits for a connection. */
-  connectTimeoutMs: milliseconds.default(120_000),
-  /** Whether `listUsers` works in server mode. */
-  listUsersInServerMode: z.boolean().default(true),
-  /** The spacing of the prompt: `server0>`, `server 0> ` or `server 0 >`. */
-  promptStyle: z.enum(['compact', 'spaced', 'wide']).default('compact'),
-  /** Whether `changePswd` and `createUser` print success lines. AWS's samples have none. */
-  successLines: z.boolean().default(true),
-  /** Whether the banner has `E2E enabled …`. */
-  e2eLines: z.boolean().default(true),
-  /** Whether the banner has `Ignoring E2E …`. */
-  ignoringE2eLine: z.boolean().default(false),
-  /** The word in `Server is in '…' mode...`. */
-  modeText: z.enum(['E2', 'E2E']).default('E2'),
-  /** The wording of the caution before a change. */
-  cautionWording: z.enum(['aws', 'cav']).default('aws'),
-  /** Whether a blank line precedes the caution. */
-  cautionBlankLine: z.boolean().default(false),
   /**
-   * How `createUser` reports success: `createUser success on server …` or
-   * `creating user on server … success`.
+   * How long CMU waits for an HSM that is silent at the start. Version 3.4.4 gives up after five
+   * seconds once it has a TLS connection, and waits much longer for that connection.
    */
-  createUserWording: z.enum(['command', 'sentence']).default('command'),
-  /** How `syncUser` reports success: `syncUser success` or `User sync Success`. */
-  syncUserWording: z.enum(['aws', 'sibling']).default('aws'),
-  /** Whether a failed `syncUser` prints a reason. */
-  syncRefusalLine: z.boolean().default(true),
+  connectTimeoutMs: milliseconds.default(120_000),
   /** Whether `syncUser` needs the same admin on both servers. */
   syncUserOfficers: z.enum(['any', 'same']).default('any'),
 }

@@ -64,7 +64,7 @@ export type HsmRequest =
   | ({ readonly op: 'change' | 'create' } & ChangePasswordRequest)
   | ({ readonly op: 'delete' } & UserName)
   | { readonly op: 'extract'; readonly userId: number }
-  | { readonly op: 'insert' | 'restore'; readonly object: string }
+  | { readonly op: 'insert'; readonly object: string }
   | { readonly op: 'replicate'; readonly object: string; readonly locked: boolean }
   | { readonly op: 'quorum' | 'token'; readonly service: number }
   | { readonly op: 'approve'; readonly data: string; readonly approvals: readonly Approval[] }
@@ -87,7 +87,6 @@ export const OPERATIONS = [
   'delete',
   'extract',
   'insert',
-  'restore',
   'replicate',
   'quorum',
   'challenge',

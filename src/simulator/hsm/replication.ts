@@ -88,15 +88,6 @@ function replicateOnto(
   return overwrite(hsm, existing, incoming, hsm.sessionCount(existing) - ownSessions)
 }
 
-/** Restores a deleted user with its ID. */
-export function restoreMaskedUser(hsm: SimulatedHsm, session: Session, object: string): HsmReply {
-  return withUnmasked(hsm, session, object, (user) => {
-    if (hsm.findByName(user.name)) return refused(STATUS.nameTaken)
-    hsm.put(user)
-    return OK
-  })
-}
-
 /** Passes the user in a masked object to `write`, if the session may change users now. */
 function withUnmasked(
   hsm: SimulatedHsm,
@@ -132,7 +123,7 @@ function overwrite(
 }
 
 /** Encrypts a user, so that only the HSMs of its family can read it. */
-export function maskUser({ maskingKey, hsmType }: SimulatedHsm, user: User): string {
+function maskUser({ maskingKey, hsmType }: SimulatedHsm, user: User): string {
   const nonce = randomBytes(NONCE_BYTES)
   const cipher = createCipheriv('aes-256-gcm', maskingKey, nonce)
   // Assumed: failed logins and the lock stay on one HSM, while MFA and quorum keys move.

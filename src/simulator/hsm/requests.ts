@@ -2,12 +2,7 @@ import type { SimulatedHsm } from './hsm.js'
 import { handleKeyRequest } from './key-management.js'
 import type { HsmRequest, ListedUser } from './protocol.js'
 import { approveToken, createToken, deleteTokens, listTokens, requiredApprovals } from './quorum.js'
-import {
-  extractMaskedUser,
-  insertMaskedUser,
-  replicateMaskedUser,
-  restoreMaskedUser,
-} from './replication.js'
+import { extractMaskedUser, insertMaskedUser, replicateMaskedUser } from './replication.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import type { Session, User } from './user.js'
 import { changePassword, createUser, deleteUser } from './user-management.js'
@@ -38,8 +33,6 @@ export function handleRequest(hsm: SimulatedHsm, session: Session, request: HsmR
       return extractMaskedUser(hsm, session, request.userId)
     case 'insert':
       return insertMaskedUser(hsm, session, request.object)
-    case 'restore':
-      return restoreMaskedUser(hsm, session, request.object)
     case 'replicate':
       return replicateMaskedUser(hsm, session, request.object, request.locked)
     case 'quorum':

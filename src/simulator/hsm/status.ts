@@ -1,4 +1,4 @@
-/** Why an HSM refused a request: a code, and the text that CMU prints for it. */
+/** Why an HSM refused a request: a code, and a text for a utility that has no words of its own. */
 export interface HsmStatus {
   readonly code: number
   readonly text: string
@@ -44,7 +44,7 @@ export const STATUS = {
   quorumRequired: { code: 0xd1, text: 'RET_MXN_AUTH_FAILED' },
   passwordLength: { code: 0xd2, text: 'min pswd len 7 and max pswd len 32' },
   invalidInput: { code: 0xda, text: 'Invalid input data/params' },
-  // The text is from Azure's build of the same utility.
+  // The text is from Azure's build of CMU. Version 3.4.4 has other words.
   alreadyCreated: { code: 0xd3, text: 'HSM Error: user already created, unable to insert object' },
   // The text was observed on key services.
   tooFewApprovals: { code: 0xe1, text: 'RET_MXN_AUTH_FAILED' },

@@ -2,7 +2,6 @@ import type { SimulatedHsm } from './hsm.js'
 import { removeShares } from './key-management.js'
 import { type ChangePasswordRequest, SERVICE } from './protocol.js'
 import { withApproval } from './quorum.js'
-import { maskUser } from './replication.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import {
   hashPassword,
@@ -71,22 +70,18 @@ export function createUser(
   })
 }
 
-/** Deletes a user, and returns it as a masked object, so that CMU can roll back. */
-export function deleteUser(
-  hsm: SimulatedHsm,
-  session: Session,
-  name: UserName,
-): HsmReply<{ undo: string }> {
+/** Deletes a user, and ends its shares of keys. */
+export function deleteUser(hsm: SimulatedHsm, session: Session, name: UserName): HsmReply {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   if (!isManagedType(name.type)) return refused(STATUS.invalidUserType)
   const user = hsm.find(name)
   if (!user) return refused(STATUS.noSuchUser)
   if (hsm.conditions.limitedWrite) return refused(STATUS.limitedWrite)
-  return withApproval<{ undo: string }>(hsm, session, SERVICE.userManagement, () => {
+  return withApproval<object>(hsm, session, SERVICE.userManagement, () => {
     if (hsm.sessionCount(user) > 0) return refused(STATUS.loggedInElsewhere)
     hsm.remove(user)
     removeShares(hsm, user.name)
-    return { ok: true, undo: maskUser(hsm, user) }
+    return OK
   })
 }
 

@@ -27,14 +27,7 @@ export interface ConnectionFault {
   readonly counted: boolean
 }
 
-const WRITES: readonly Operation[] = [
-  'change',
-  'create',
-  'delete',
-  'insert',
-  'restore',
-  'replicate',
-]
+const WRITES: readonly Operation[] = ['change', 'create', 'delete', 'insert', 'replicate']
 
 /** The active connection faults of one HSM. */
 export class ConnectionFaults {

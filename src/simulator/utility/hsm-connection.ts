@@ -5,7 +5,7 @@ import type { HsmReply } from '../hsm/status.js'
 import type { UtilityProcess } from './process.js'
 
 /** What a native program prints for these errors. */
-const ERROR_TEXTS: Readonly<Record<string, string>> = {
+export const ERROR_TEXTS = {
   ECONNREFUSED: 'Connection refused',
   ECONNRESET: 'Connection reset by peer',
   EHOSTUNREACH: 'No route to host',
@@ -58,7 +58,7 @@ export class HsmConnection {
       function fail(code = 'ECONNRESET'): void {
         clearTimeout(timer)
         socket.destroy()
-        resolve(ERROR_TEXTS[code] ?? code)
+        resolve(ERROR_TEXTS[code as keyof typeof ERROR_TEXTS] ?? code)
       }
       socket
         .on('error', (error: NodeJS.ErrnoException) => fail(error.code))

@@ -2,13 +2,8 @@ import { expect, test } from '@jest/globals'
 import { UnexpectedOutputError } from '../../../src/hsm/api/hsm-client.js'
 import { parseListUsers } from '../../../src/hsm/cmu/list-users.js'
 import { parseRefusal, parseResult, parseSyncUser } from '../../../src/hsm/cmu/results.js'
-import {
-  findCmuPrompt,
-  parseBanner,
-  parseInfoServer,
-  serverIdOfPrompt,
-} from '../../../src/hsm/cmu/screens.js'
-import { parseMValue } from '../../../src/hsm/cmu/tokens.js'
+import { findCmuPrompt, parseInfoServer, serverIdOfPrompt } from '../../../src/hsm/cmu/screens.js'
+import { parseMValue, parseTokenValidity } from '../../../src/hsm/cmu/tokens.js'
 
 const SERVER = { serverId: 0, label: '10.0.2.9' }
 
@@ -62,22 +57,6 @@ test.each([
   expect(() => read(text)).toThrow(UnexpectedOutputError)
 })
 
-test('the banner names connected, failed and pending servers by address', () => {
-  const lines = [
-    "Connecting to server 'a': hostname '10.0.2.9', port 2225...",
-    "Connected to server 'a': hostname '10.0.2.9', port 2225.",
-    'Connection to server b(10.0.3.11) on port 2225 failed:Connection timed out',
-    "Connecting to server 'c': hostname '10.0.4.7', port 2225...",
-  ]
-  const banner = {
-    connected: ['10.0.2.9'],
-    failed: ['10.0.3.11'],
-    connecting: '10.0.4.7',
-    limited: false,
-  }
-  expect(parseBanner(lines.join('\n'))).toEqual(banner)
-})
-
 test('"info server" is understood only with an HSM ID', () => {
   const heading =
     'Id\tName            Hostname        Port   State       Partition        LoginState\n'
@@ -114,10 +93,11 @@ test.each([
   )
 })
 
-test('a change without a success line is done, also for a user named "failed"', () => {
-  expect(
-    parseResult('Changing password for failed(CU) on 1 nodes', 'changePswd', SERVER, false).kind,
-  ).toBe('done')
+test('a change is done only with its success line, also for a user named "failed"', () => {
+  const announcement = 'Changing password for failed(CU) on 1 nodes'
+  const kindOf = (text: string) => parseResult(text, 'changePswd', SERVER).kind
+  expect(kindOf(announcement)).toBe('failed')
+  expect(kindOf(`${announcement}\nchangePswd success on server 0(10.0.2.9)`)).toBe('done')
 })
 
 test.each([
@@ -133,6 +113,7 @@ test.each([
   expect(parseRefusal(text)).toEqual({ kind: 'refused', reason, text })
 })
 
+// The first row is the transcript in AWS's guide.
 test.each([
   ['0x0', 'syncUser success', 'done'],
   ['0x0', '', 'failed'],
@@ -146,10 +127,19 @@ test.each([
   ).toBe(kind)
 })
 
-test('getMValue is read for one service', () => {
-  const text =
-    'MValue of service 3[USER_MGMT] on server 0 : [2]\nMValue of service 4[MISC_CO] on server 1 : [3]'
-  expect([...parseMValue(text, 3)]).toEqual([[0, 2]])
+test.each([
+  ['MValue of service 3[USER_MGMT] on server 0 : [2]', 2],
+  ['MValue of service 3[USER_MGMT]: 2', 2],
+  ['MValue of service 4[MISC_CO]: 2', null],
+])('"%s" gives service 3 the quorum %s', (text, quorum) => {
+  expect(parseMValue(text, 3)).toBe(quorum)
+})
+
+test.each([
+  ['Token Validity: 506 sec', 506],
+  ['Token Validity : 0 sec', 0],
+])('a token with "%s" has %d seconds left', (line, seconds) => {
+  expect(parseTokenValidity(`Token:\nService:3\nUser:admin\n${line}`, 'admin', 3)).toBe(seconds)
 })
 
 test('a prompt is a whole line, and may name a server', () => {

@@ -15,7 +15,11 @@ afterEach(() => void jest.useRealTimers())
 function startDriver() {
   const onOutput = jest.fn<(listener: (piece: string) => void) => void>()
   const terminal = { type: jest.fn(), kill: jest.fn(), onExit: jest.fn(), onOutput }
-  const driver = new TerminalDriver(terminal, { findPrompt: findCliPrompt, withoutLog })
+  const driver = new TerminalDriver(terminal, {
+    findPrompt: findCliPrompt,
+    withoutLog,
+    disconnecting: /disconnecting/,
+  })
   return { driver, terminal, print: (piece: string) => onOutput.mock.calls[0]?.[0](piece) }
 }
 
@@ -28,6 +32,20 @@ test.each([
   const broken = driver.expect(['command'], LIMITS).catch((error: unknown) => error)
   await jest.advanceTimersByTimeAsync(13_000)
   expect(await broken).toMatchObject({ kind })
+})
+
+test.each([
+  ['says that it disconnects', 'disconnecting\r\n', 200],
+  ['says something else', 'wait\r\n', 4_000],
+])('a program that %s a second after quit gets its time, and is then killed', async (_, line, ms) => {
+  const { driver, terminal, print } = startDriver()
+  void driver.close('quit', 5_000)
+  await jest.advanceTimersByTimeAsync(1_000)
+  print(line)
+  await jest.advanceTimersByTimeAsync(ms - 1)
+  expect(terminal.kill).not.toHaveBeenCalled()
+  await jest.advanceTimersByTimeAsync(1)
+  expect(terminal.kill).toHaveBeenCalled()
 })
 
 test("time in which this process was frozen doesn't count as silence", async () => {

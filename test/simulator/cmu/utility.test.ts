@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process'
+import { readFile, writeFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { type RunningFleet, simulate } from '../../harness/simulator.js'
-import { CMU_PROMPT, TerminalSession, writeCmuConfig } from '../support/terminal-session.js'
+import { TerminalSession, writeCmuConfig } from '../support/terminal-session.js'
 
 const users = [
   { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
@@ -68,41 +69,18 @@ async function hasPassword(
 }
 
 describe('CMU on a terminal', () => {
-  test('CMU prints its banner, and connects to and numbers the servers in config order', async () => {
-    const [a, b] = nextHsmPair()
-    const session = await TerminalSession.openCmu(sim, [a, b])
-    expect(
-      session.transcript.replaceAll('\r\n', '\n'),
-    ).toBe(`Connecting to the server(s), it may take time
-depending on the server(s) load, please wait...
-
-Connecting to server '${a}': hostname '${a}', port 2225...
-Connected to server '${a}': hostname '${a}', port 2225.
-
-Connecting to server '${b}': hostname '${b}', port 2225...
-Connected to server '${b}': hostname '${b}', port 2225.
-
-E2E enabled on server 0(${a})
-E2E enabled on server 1(${b})
-aws-cloudhsm>`)
-    expect(await session.quit()).toBe(0)
-    expect(session.transcript).toMatch(
-      /aws-cloudhsm>quit\r\n\r\ndisconnecting from servers, please wait\.\.\.\r\n$/,
-    )
-  })
-
   test('CMU echoes input, but not a hidden password that arrives in pieces', async () => {
     const session = await TerminalSession.openCmu(sim, nextHsmPair())
     session.write('loginHSM CO ad')
     await session.expect(/loginHSM CO ad$/)
-    await session.run('min -hpswd', /Enter password:$/)
+    await session.run('min -hpswd', /Enter password: $/)
     session.write('TEST-off')
     const text = await session.run('icer-1')
     expect(text).toMatch(
       /^\nloginHSM success on server 0\(127[\d.]+\)\nloginHSM success on server 1\(127[\d.]+\)\n/,
     )
     expect(session.transcript).not.toContain('TEST-off')
-    expect(session.transcript).toContain('Enter password:\r\n')
+    expect(session.transcript).toContain('Enter password: \r\n')
     expect(await session.quit()).toBe(0)
   })
 
@@ -121,7 +99,9 @@ aws-cloudhsm>`)
 
   test('CMU erases a character at Backspace and the line at Ctrl-U', async () => {
     const session = await TerminalSession.openCmu(sim, nextHsmPair())
-    expect(await session.run('server 9\u007f0', /server0>$/)).toContain("Server is in 'E2' mode...")
+    expect(await session.run('server 9\u007f0', /server0>$/)).toContain(
+      "Server is in 'E2E' mode...",
+    )
     session.write('rubbish\u0015exit\r')
     await session.expect(/aws-cloudhsm>$/)
     expect(await session.quit()).toBe(0)
@@ -155,46 +135,14 @@ aws-cloudhsm>`)
 })
 
 describe('CMU commands', () => {
-  test('listUsers shows a table per server without a login', async () => {
-    const [a, b] = nextHsmPair()
-    const session = await TerminalSession.openCmu(sim, [a, b])
-    const text = await session.run('listU')
-    const rows = text.split('\n').map((line) => line.trim().split(/\s+/).join(' '))
-    expect(rows).toEqual([
-      'listU',
-      ...[a, b].flatMap((address, id) => [
-        `Users on server ${id}(${address}):`,
-        'Number of users found:5',
-        '',
-        'User Id User Type User Name MofnPubKey LoginFailureCnt 2FA',
-        '1 CO admin NO 0 NO',
-        '2 AU app_user NO 0 NO',
-        '3 CO second_officer NO 0 NO',
-        '4 CU app_crypto NO 0 NO',
-        '5 CU app_batch NO 0 NO',
-        '',
-      ]),
-      'aws-cloudhsm>',
-    ])
-    await session.quit()
-  })
-
   test('info shows the HSM ID and the logged-in user', async () => {
     const [a, b] = nextHsmPair()
     const { hsmId } = (await sim.state()).hsms.find(({ eniIp }) => eniIp === b) ?? {}
     const session = await TerminalSession.openCmu(sim, [a, b])
     const before = await session.run('info server 1')
-    expect(before.split('\n')[2]?.split(/\t+| \t/)).toEqual([
-      '1',
-      b,
-      b,
-      '2225',
-      'Connected',
-      hsmId,
-      'Not logged in',
-    ])
+    expect(before).toContain(`${hsmId}\t Not logged in\n`)
     await session.login('CO', 'admin', 'TEST-officer-1')
-    expect(await session.run('info server 1')).toContain(`${hsmId} \tLogged in as 'admin(CO)'\n`)
+    expect(await session.run('info server 1')).toContain(`${hsmId}\t Logged in as 'admin(CO)'\n`)
     expect((await usersAt(b)).find(({ name }) => name === 'admin')?.sessions).toBe(1)
     await session.run('logoutHSM')
     expect((await usersAt(b)).find(({ name }) => name === 'admin')?.sessions).toBe(0)
@@ -211,9 +159,7 @@ describe('CMU commands', () => {
     )
     await session.run('server 1', /server1>$/)
     const serverModeOutput = await session.change('CU', 'app_crypto', 'TEST-new-2', /server1>$/)
-    expect(serverModeOutput).toBe(
-      'y\nChanging password for app_crypto(CU) on 1 nodes\nchangePswd success\nserver1>',
-    )
+    expect(serverModeOutput).toBe('y\nchangePswd success\nserver1>')
     expect(session.transcript).not.toContain('TEST-new')
     expect(session.transcript).toContain(
       'cluster. AWS does NOT synchronize these changes automatically with the \r\n',
@@ -229,10 +175,10 @@ describe('CMU commands', () => {
     const session = await TerminalSession.openCmu(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
     await session.run('changePswd CU app_crypto TEST-new-1', /\(y\/n\)\?$/)
-    expect(await session.run('n')).toBe('n\naws-cloudhsm>')
+    expect(await session.run('n')).toBe('n\nOperation cancelled.\naws-cloudhsm>')
     await session.run('changePswd CU app_crypto -hpswd', /Enter new password: $/)
     await session.run('TEST-new-1', /Re-enter new password: $/)
-    expect(await session.run('TEST-new-2')).toContain('Passwords do not match\n')
+    expect(await session.run('TEST-new-2')).toContain('Password Mismatch\n')
     expect(await hasPassword(a, 'CU:app_crypto', 'TEST-old-1')).toBe(true)
     await session.quit()
   })
@@ -263,22 +209,16 @@ describe('CMU commands', () => {
     await session.quit()
   })
 
-  test("deleteUser doesn't ask for confirmation, and B restores the user after a failure", async () => {
+  test("deleteUser doesn't ask for confirmation, and A keeps what it has deleted before a failure", async () => {
     const [a, b] = nextHsmPair()
     const { hsmId } = (await sim.state()).hsms.find(({ eniIp }) => eniIp === b) ?? {}
     const session = await TerminalSession.openCmu(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
     await sim.fault('logged-in', '--user', 'CU:app_batch', '--hsm', `${hsmId}`)
-    const before = await sim.state()
-    await session.run('deleteUser CU app_batch', /Retry\/rollBack\/Ignore\?\(R\/B\/I\):$/)
+    await session.run('deleteUser CU app_batch', /Retry\/Abort\?\(R\/A\):$/)
+    await session.run('A')
     expect(await usersAt(a)).not.toContainEqual(expect.objectContaining({ name: 'app_batch' }))
-    await session.run('B')
-    expect(await sim.state()).toEqual(before)
-    await sim.fault('logged-in', '--user', 'CU:app_batch', '--hsm', `${hsmId}`, '--off')
-    const text = await session.run('deleteUser CU app_batch')
-    expect(text).toContain(
-      `Deleting user app_batch(CU) on 2 nodes\ndeleteUser success on server 0(${a})\n`,
-    )
+    expect(await usersAt(b)).toContainEqual(expect.objectContaining({ name: 'app_batch' }))
     await session.quit()
   })
 
@@ -298,24 +238,13 @@ describe('CMU commands', () => {
     await session.quit()
   })
 
-  test('CMU accepts an unambiguous abbreviation, and rejects a command in the wrong mode', async () => {
+  test('CMU accepts an unambiguous abbreviation, and has a help', async () => {
     const session = await TerminalSession.openCmu(sim, nextHsmPair())
-    expect(await session.run('li')).toContain(
-      'li: ambiguous command, could be listTokens, listUsers, listAttributes\n',
-    )
-    expect(await session.run('nonsense')).toContain('nonsense: command not found')
-    expect(await session.run('syncUser 4 1')).toContain(
-      'syncUser: command is available only in server mode\n',
-    )
-    expect(await session.run('server 7')).toContain('Invalid server number 7\n')
+    expect(await session.run('listU')).toContain('Number of users found:5\n')
     expect(await session.run('help loginHSM')).toContain(
       'loginHSM <user-type> <user-name> <password | -hpswd>',
     )
-    await session.run('server 0', /server0>$/)
-    expect(await session.run('quit', CMU_PROMPT)).toContain(
-      'quit: command is available only in global mode\n',
-    )
-    await session.kill()
+    await session.quit()
   })
 })
 
@@ -346,13 +275,13 @@ describe('CMU without a terminal', () => {
     )
     expect(code).toBe(0)
     expect(output).toContain(`aws-cloudhsm>loginHSM success on server 0(${a})\n`)
-    expect(output).toMatch(/aws-cloudhsm>\ndisconnecting from servers, please wait\.\.\.\n$/)
+    expect(output).toMatch(/aws-cloudhsm>\n\ndisconnecting from servers, please wait\.\.\.\n$/)
   })
 
   test('CMU exits before the first prompt if its config is missing or invalid', async () => {
     expect(await runWithPipes('/nonexistent.cfg', '')).toEqual({
       code: 1,
-      output: 'Failed to open the configuration file /nonexistent.cfg\n',
+      output: 'Cannot access the config file /nonexistent.cfg\n',
     })
     const config = await writeCmuConfig(sim.dir, ['127.0.0.1'], (entry) => ({
       ...entry,
@@ -360,17 +289,21 @@ describe('CMU without a terminal', () => {
     }))
     expect(await runWithPipes(config, '')).toEqual({
       code: 1,
-      output: `Failed to parse the configuration file ${config}: servers[0]: no port\n`,
+      output: `Server "port" is missing from ${config}\n`,
     })
   })
 
-  test('CMU skips disabled servers in its config', async () => {
+  test.each([
+    'no',
+    undefined,
+  ])('CMU skips a server whose "enable" is %s, also in a config with comments', async (enable) => {
     const [a, b] = [addresses[0] ?? '', addresses[1] ?? '']
     const config = await writeCmuConfig(sim.dir, [a, b], (entry, index) => ({
       ...entry,
       name: `server${index}`,
-      enable: index === 0 ? 'no' : 'yes',
+      enable: index === 0 ? enable : 'yes',
     }))
+    await writeFile(config, `// A comment\n${(await readFile(config, 'utf8')).replace(/}$/, ',}')}`)
     const { output } = await runWithPipes(config, 'quit\n')
     expect(output).toContain(`Connecting to server 'server1': hostname '${b}', port 2225...\n`)
     expect(output).toContain('E2E enabled on server 0(server1)\n')

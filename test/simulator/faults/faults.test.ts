@@ -59,14 +59,11 @@ describe('connection faults', () => {
   test('unreachable closes open connections and makes CMU exit at startup', async () => {
     const open = await openAdminSession()
     await sim.fault('unreachable', '--hsm', destination.id)
-    expect(await open.run('listUsers')).toContain(
-      `listUsers failed: Connection to server 1(${destination.address}) is lost\n`,
-    )
-    expect(await open.run('info server 1')).toMatch(/\tDisconnected\t/)
+    expect(await open.run('listUsers')).toContain('listUser failed: ssl read failed\n')
     const session = await startCmu()
     expect(await session.ended).toBe(1)
     expect(session.transcript.replaceAll('\r\n', '\n')).toContain(
-      `Connection to server ${destination.address}(${destination.address}) on port 2225 failed:Connection refused\nConnection to one of servers failed, exiting...\n`,
+      `Connetion to server ${destination.address}(${destination.address}) on port 2225 failed:Connection refused\nConnection to one of servers failed, exiting...\n`,
     )
     await sim.fault('unreachable', '--hsm', destination.id, '--off')
     await (await startCmu()).expect(CMU_PROMPT)
@@ -83,7 +80,7 @@ describe('connection faults', () => {
     await sim.fault('silent', '--hsm', destination.id)
     const session = await startCmu()
     expect(await session.ended).toBe(1)
-    expect(session.transcript).toContain('failed:Connection timed out\r\n')
+    expect(session.transcript).toContain('request or response timed out\r\n')
     await sim.fault('silent', '--hsm', destination.id, '--off')
   })
 
@@ -183,23 +180,20 @@ describe('faults of users and syncUser', () => {
   async function sync(): Promise<string> {
     const session = await openAdminSession()
     await session.run('server 0', /server0>$/)
-    const { id } = (await userAt(source)) ?? {}
-    return session.run(`syncUser ${id} 1`, /server0>$/)
+    return session.syncUser((await userAt(source))?.id ?? 0, 1)
   }
 
   test('sync-refuse makes syncUser fail for an existing user', async () => {
     await sim.fault('sync-refuse', '--hsm', destination.id)
-    expect(await sync()).toMatch(
-      /ExtractMaskedObject: 0x0 !\nInsertMaskedObject: 0xd3 !\nHSM Error: user already created, unable to insert object\nsyncUser failed\n/,
-    )
+    expect(await sync()).toContain('insertObject failed: HSM Error: This user is already created\n')
     await sim.fault('sync-refuse', '--off')
     expect(await sync()).toContain('syncUser success\n')
   })
 
   test('wrong-masking-key makes syncUser fail', async () => {
     await sim.fault('wrong-masking-key', '--hsm', destination.id)
-    expect(await sync()).toMatch(
-      /ExtractMaskedObject: 0x0 !\nInsertMaskedObject: 0xd5 !\n.*\nsyncUser failed\n/,
+    expect(await sync()).toContain(
+      'insertObject failed: HSM Error: masked object cannot be opened\n',
     )
     await sim.fault('wrong-masking-key', '--off')
     expect(await sync()).toContain('syncUser success\n')
@@ -238,7 +232,7 @@ describe('connection faults during a change', () => {
     await sim.fault('drop', '--hsm', source.id, '--operation', 'change', ...options)
     const session = await openAdminSession(source.address)
     expect(await session.change('CU', 'app_crypto', 'TEST-new-1', MENU)).toContain(
-      `changePswd failed: Connection to server 0(${source.address}) is lost\n`,
+      'changePswd failed: ssl read failed\n',
     )
     expect(await hasPassword(source, password)).toBe(true)
     await sim.fault('drop', '--off')
@@ -276,7 +270,7 @@ describe('replaced and added HSMs', () => {
     expect(hsms[0]).toMatch(/^hsm-[2-7a-z]{11}$/)
     expect(hsms[0]).not.toBe(destination.id)
     const session = await openAdminSession()
-    expect(await session.run('info server 1')).toContain(`\t${hsms[0]} \t`)
+    expect(await session.run('info server 1')).toContain(`\t${hsms[0]}\t`)
     expect((await sim.state()).hsms.map(({ hsmId }) => hsmId)).toEqual([source.id, hsms[0]])
     await sim.fault('replaced', '--hsm', destination.id, '--off')
     expect((await sim.state()).hsms.map(({ hsmId }) => hsmId)).toEqual([source.id, destination.id])
@@ -302,7 +296,7 @@ describe('replaced and added HSMs', () => {
     const { hsms } = await sim.fault('added', '--cluster', 'cluster-bbbbbbbbbbb')
     const added = (await sim.state()).hsms.find(({ hsmId }) => hsmId === hsms[0])
     const session = await openAdminSession(added?.eniIp ?? '')
-    expect(await session.run('info server 0')).toContain(`\t${hsms[0]} \t`)
+    expect(await session.run('info server 0')).toContain(`\t${hsms[0]}\t`)
     expect(added?.users.map(({ name }) => name)).toEqual(['admin', 'app_user', 'app_crypto'])
     await sim.fault('added', '--cluster', 'cluster-bbbbbbbbbbb', '--off')
     expect((await sim.state()).hsms).toHaveLength(2)

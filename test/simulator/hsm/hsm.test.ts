@@ -4,11 +4,7 @@ import * as z from 'zod'
 import { SWITCHES } from '../../../src/simulator/core/switches.js'
 import { type HsmRules, SimulatedHsm } from '../../../src/simulator/hsm/hsm.js'
 import { requiredApprovals } from '../../../src/simulator/hsm/quorum.js'
-import {
-  extractMaskedUser,
-  insertMaskedUser,
-  restoreMaskedUser,
-} from '../../../src/simulator/hsm/replication.js'
+import { extractMaskedUser, insertMaskedUser } from '../../../src/simulator/hsm/replication.js'
 import type { HsmReply } from '../../../src/simulator/hsm/status.js'
 import {
   hashPassword,
@@ -265,17 +261,13 @@ describe('password changes', () => {
 })
 
 describe('creating and deleting users', () => {
-  test('a new user gets the next ID, and a restored user keeps its own', () => {
+  test('a new user gets the next ID, and a deleted user is gone', () => {
     const hsm = hsmWith()
     const session = openAdminSession(hsm)
     expect(outcomeOf(createUser(hsm, session, withPassword('CU:joe', 'TEST-joe-1')))).toBe('done')
     expect(getUser(hsm, 'joe').id).toBe(5)
-    const deleted = deleteUser(hsm, session, parseUser('CU:app_crypto'))
-    if (!deleted.ok) throw new Error('not deleted')
+    expect(outcomeOf(deleteUser(hsm, session, parseUser('CU:app_crypto')))).toBe('done')
     expect(hsm.find(parseUser('CU:app_crypto'))).toBeUndefined()
-    expect(outcomeOf(restoreMaskedUser(hsm, session, deleted.undo))).toBe('done')
-    expect(getUser(hsm, 'app_crypto').id).toBe(3)
-    expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
   })
 
   test("AWS's appliance user can't be changed or deleted", () => {

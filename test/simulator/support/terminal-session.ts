@@ -4,7 +4,7 @@ import { type FakeTerminal, inTerminal } from '../../harness/in-process-utilitie
 import type { RunningFleet } from '../../harness/simulator.js'
 
 /** CMU's prompt, in either mode, at the end of the output. */
-export const CMU_PROMPT = /(?:^|\n)(aws-cloudhsm|server ?\d+) ?>\s*$/
+export const CMU_PROMPT = /(?:^|\n)(aws-cloudhsm|server\d+)>$/
 
 let configCount = 0
 
@@ -55,9 +55,10 @@ export class TerminalSession {
     program: string,
     args: readonly string[],
     env: Readonly<Record<string, string>> = {},
+    cwd = process.cwd(),
   ) {
     // lockstep also gives its child processes a minimal environment.
-    this.#pty = inTerminal(program, args, { TERM: 'dumb', ...env })
+    this.#pty = inTerminal(program, args, { TERM: 'dumb', ...env }, cwd)
     this.#pty.onData((chunk) => {
       this.#output += chunk
       this.transcript += chunk
@@ -108,7 +109,7 @@ export class TerminalSession {
 
   /** Logs in to CMU at its hidden prompt, and returns the output that follows. */
   async login(type: string, name: string, password: string): Promise<string> {
-    await this.run(`loginHSM ${type} ${name} -hpswd`, /Enter password:$/)
+    await this.run(`loginHSM ${type} ${name} -hpswd`, /Enter password: $/)
     return this.run(password)
   }
 
@@ -125,6 +126,12 @@ export class TerminalSession {
     await this.run(password, /Re-enter new password: $/)
     await this.run(password, /Do you want to continue\(y\/n\)\?$/)
     return this.run('y', pattern)
+  }
+
+  /** Runs CMU's `syncUser` with these arguments, confirms it, and returns the output after that. */
+  async syncUser(userId: number, serverId: number): Promise<string> {
+    await this.run(`syncUser ${userId} ${serverId}`, /Do you want to continue\(y\/n\)\?$/)
+    return this.run('y')
   }
 
   /** Types `quit`, and returns the exit code. */

@@ -1,5 +1,5 @@
 import { type CmuCommand, syntaxOf } from '../runtime/program.js'
-import { ASSUMED_CMU_TEXTS } from '../runtime/texts.js'
+import { CMU_TEXTS } from '../runtime/texts.js'
 import {
   changePswdCommand,
   createUserCommand,
@@ -23,16 +23,14 @@ import {
   serverCommand,
 } from './session.js'
 
-/** Lists the commands, or shows the syntax of one. The real text isn't known. */
+/** Lists the commands, or shows the syntax of one. The real help says more. */
 const helpCommand: CmuCommand = {
   name: 'help',
   syntax: '[command]',
   argumentCount: [0, 1],
   run: (program, [word]) => {
     const lines = word ? findCommands(word).map(syntaxOf) : SIMULATED.map(({ name }) => `  ${name}`)
-    program.print(
-      lines.length > 0 ? `${lines.join('\n')}\n` : ASSUMED_CMU_TEXTS.unknownCommand(word ?? ''),
-    )
+    program.print(lines.length > 0 ? `${lines.join('\n')}\n` : CMU_TEXTS.invalidCommand(word ?? ''))
   },
 }
 

@@ -1,19 +1,18 @@
 import { type ListedUser, SERVICE } from '../../hsm/protocol.js'
 import { type CmuCommand, syntaxOf } from '../runtime/program.js'
+import { runWithMenu } from '../runtime/prompts.js'
 import type { CmuServer } from '../runtime/servers.js'
-import { ASSUMED_CMU_TEXTS } from '../runtime/texts.js'
+import { CMU_TEXTS, WRITE_FAILED } from '../runtime/texts.js'
 
 // None of these commands needs a login.
 
 const USERS_HEADER =
-  '    User Id             User Type       User Name                          MofnPubKey    LoginFailureCnt         2FA'
+  '    User Id    \t\tUser Type\tUser Name\t\t\t   MofnPubKey\t LoginFailureCnt\t 2FA'
 
 /** Shows a table of users for each server, with their IDs and failed logins. */
 export const listUsersCommand: CmuCommand = {
   name: 'listUsers',
   run: async (program) => {
-    if (program.selectedServer && !program.settings.listUsersInServerMode)
-      return program.printError(ASSUMED_CMU_TEXTS.wrongMode('listUsers', 'global'))
     for (const server of program.targets) {
       const reply = await server.send<{ users: readonly ListedUser[] }>({ op: 'list' })
       if (reply.ok) {
@@ -21,13 +20,12 @@ export const listUsersCommand: CmuCommand = {
         program.print(
           `Users on server ${server.name}:\nNumber of users found:${reply.users.length}\n\n${table}\n`,
         )
-      } else program.printFailure('listUsers', server, reply)
-      program.print('\n')
+      } else program.printFailure('listUser', reply)
     }
   },
 }
 
-/** Shows a server's address, state and login. Its HSM ID is under `Partition`. */
+/** Shows a server's address, state and login. Its HSM ID is under `Partition`. The state is `Connected` even after a loss. */
 export const infoCommand: CmuCommand = {
   name: 'info',
   mode: 'global',
@@ -35,18 +33,17 @@ export const infoCommand: CmuCommand = {
   argumentCount: [2, 2],
   run: (program, [subject, id = '']) => {
     const server = program.findServer(id)
-    if (subject !== 'server')
-      return program.printError(ASSUMED_CMU_TEXTS.usage(syntaxOf(infoCommand)))
-    if (!server) return program.printError(ASSUMED_CMU_TEXTS.unknownServer(id))
+    if (subject !== 'server') return program.printError(CMU_TEXTS.usage(syntaxOf(infoCommand)))
+    if (!server) return program.printError(`No server with the given id ${id}\n`)
+    const status = server.checkConnection()?.status
+    if (status === WRITE_FAILED) program.printError(`sending request failed: ${status.text}\n`)
+    if (status) program.printError(`getServerStatus failed: ${status.text}\n`)
     const { hostname, label, port } = server.config
-    const state = server.connection?.isOpen ? 'Connected' : 'Disconnected'
     const login =
-      server.loggedInUser === null
-        ? ASSUMED_CMU_TEXTS.notLoggedIn
-        : `Logged in as '${server.loggedInUser}'`
-    program.print('Id\tName\t\t\tHostname\t\tPort\tState\t\tPartition\t\tLoginState\n')
+      server.loggedInUser === null ? 'Not logged in' : `Logged in as '${server.loggedInUser}'`
+    program.print('Id\tName\t\t\tHostname\t Port\tState\t        Partition\t LoginState\n')
     program.print(
-      `${id}\t${label}\t\t${hostname}\t\t${port}\t${state}\t${server.hsmId} \t${login}\n`,
+      `${id.padEnd(5)}\t${label.padEnd(20)}\t${hostname.padEnd(15)} ${port}\tConnected   \t${server.hsmId}\t ${login}\n`,
     )
   },
 }
@@ -55,13 +52,14 @@ export const infoCommand: CmuCommand = {
 export const getHsmInfoCommand: CmuCommand = {
   name: 'getHSMInfo',
   run: async (program) => {
-    program.print(`Getting HSM Info on ${program.targets.length} nodes\n`)
-    for (const server of program.targets) {
+    program.announce('Getting HSM Info')
+    await runWithMenu(program, async (server) => {
       // Any read will do: the request only shows whether the HSM responds.
       const reply = await server.send({ op: 'quorum', service: SERVICE.userManagement })
       if (reply.ok) program.print(formatHsmInfo(server))
-      else program.printError(ASSUMED_CMU_TEXTS.infoFailed(server.name, reply.status.text))
-    }
+      else program.printFailure('getHSMInfo', reply)
+      return reply.ok ? null : `Getting HSM Info on node ${server.name} failed\n`
+    })
   },
 }
 
@@ -85,13 +83,15 @@ function formatHsmInfo({ id, hsmId }: CmuServer): string {
 
 function formatUser(user: ListedUser): string {
   return [
-    `${user.id}`.padStart(10).padEnd(25),
-    user.type.padEnd(16),
-    user.name.padEnd(41),
-    yesNo(user.mofnPubKey).padEnd(17),
-    `${user.failures}`.padEnd(17),
-    yesNo(user.mfa),
-  ].join('')
+    `${user.id}`.padStart(10),
+    '',
+    user.type.padEnd(5),
+    '',
+    user.name.padEnd(32),
+    yesNo(user.mofnPubKey).padStart(3) + `${user.failures}`.padStart(16),
+    ' ',
+    yesNo(user.mfa).padStart(4),
+  ].join('\t')
 }
 
 function yesNo(value: boolean): string {

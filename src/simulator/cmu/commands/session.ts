@@ -1,18 +1,16 @@
 import type { CmuCommand } from '../runtime/program.js'
-import { askMfa, HIDDEN_PASSWORD } from '../runtime/prompts.js'
-import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from '../runtime/texts.js'
+import { askMfa, readPassword } from '../runtime/prompts.js'
+import { CMU_TEXTS } from '../runtime/texts.js'
 
-/** Logs in to each server. Assumed: a refusal opens no menu, and the next server is tried. */
+/** Logs in to each server. A refusal opens no menu, and the next server is tried. */
 export const loginHsmCommand: CmuCommand = {
   name: 'loginHSM',
   syntax: '<user-type> <user-name> <password | -hpswd> [-2fa </path/to/authdata>]',
   argumentCount: [3, 5],
+  omitsBlankLines: true,
   run: async (program, args) => {
     const [type = '', name = '', argument = ''] = args
-    const password =
-      argument === HIDDEN_PASSWORD
-        ? await program.terminal.askHidden(CMU_TEXTS.enterPassword)
-        : argument
+    const password = await readPassword(program, argument, CMU_TEXTS.enterPassword)
     if (password === null) return
     const signatures = await askMfa(program, args)
     if (signatures === null) return
@@ -20,7 +18,7 @@ export const loginHsmCommand: CmuCommand = {
       const signature = signatures.get(server)
       const reply = await server.send({ op: 'login', type, name, password, signature })
       if (reply.ok) server.loggedInUser = `${name}(${type})`
-      program.printResult('loginHSM', server, reply, !program.selectedServer)
+      program.printResult('loginHSM', server, reply)
     }
   },
 }
@@ -29,15 +27,9 @@ export const loginHsmCommand: CmuCommand = {
 export const logoutHsmCommand: CmuCommand = {
   name: 'logoutHSM',
   run: async (program) => {
-    program.print('\n')
     for (const server of program.targets) {
       server.loggedInUser = null
-      program.printResult(
-        'logoutHSM',
-        server,
-        await server.send({ op: 'logout' }),
-        !program.selectedServer,
-      )
+      program.printResult('logoutHSM', server, await server.send({ op: 'logout' }))
     }
   },
 }
@@ -51,7 +43,7 @@ export const enableE2eCommand: CmuCommand = {
       server.isLimited =
         !reply.ok || reply.limited || server.isOwnerCertificateMissing(program.settings)
       if (server.isLimited)
-        program.printError(ASSUMED_CMU_TEXTS.failedOnServer('Enabling E2E', server.name))
+        program.printError(CMU_TEXTS.e2eHandshakeFailed + CMU_TEXTS.e2eFailed(server.name))
       else program.print(CMU_TEXTS.e2eEnabled(server.name))
     }
   },
@@ -65,9 +57,9 @@ export const serverCommand: CmuCommand = {
   argumentCount: [1, 1],
   run: (program, [id = '']) => {
     const server = program.findServer(id)
-    if (!server) return program.printError(ASSUMED_CMU_TEXTS.unknownServer(id))
+    if (!server) return program.printError('Server id is invalid\n')
     program.selectedServer = server
-    program.print(`\nServer is in '${program.settings.modeText}' mode...\n`)
+    program.print("Server is in 'E2E' mode...\n")
   },
 }
 
@@ -85,7 +77,6 @@ export const quitCmuCommand: CmuCommand = {
   name: 'quit',
   mode: 'global',
   run: (program) => {
-    program.print(CMU_TEXTS.disconnecting)
     program.hasQuit = true
   },
 }

@@ -3,7 +3,7 @@ import { errorText } from '../../utility/error-text.js'
 import type { UtilityProcess, UtilitySettings } from '../../utility/process.js'
 import type { UtilityTerminal } from '../../utility/terminal.js'
 import type { CmuServer } from './servers.js'
-import { ASSUMED_CMU_TEXTS } from './texts.js'
+import { formatFailure } from './texts.js'
 
 /** A command of CMU. */
 export interface CmuCommand {
@@ -12,8 +12,10 @@ export interface CmuCommand {
   readonly syntax?: string
   /** The minimum and maximum number of arguments. By default, it takes none. */
   readonly argumentCount?: readonly [number, number]
-  /** The only mode that has the command, which is assumed. By default, both have it. */
+  /** The only mode that has the command. By default, both have it. */
   readonly mode?: 'global' | 'server'
+  /** Whether the prompt follows the output directly. Most commands print two blank lines first. */
+  readonly omitsBlankLines?: true
   /**
    * Runs the command. One that isn't simulated lacks this, but its name still makes abbreviations
    * ambiguous.
@@ -54,36 +56,20 @@ export class SimulatedCmu {
     this.print(errorText(this.settings, text))
   }
 
-  /** Prints a command's success line, which names the server only in global mode. */
-  printSuccess(command: string, server: CmuServer): void {
-    this.print(
-      this.selectedServer
-        ? `${command} success\n`
-        : `${command} success on server ${server.name}\n`,
-    )
+  /** Prints on how many servers a change is about to run. Server mode doesn't. */
+  announce(change: string): void {
+    if (!this.selectedServer) this.print(`${change} on ${this.servers.length} nodes\n`)
   }
 
-  /** Prints why a command failed and, with `namesServer`, on which server. */
-  printFailure(
-    command: string,
-    server: CmuServer,
-    { status }: HsmRefusal,
-    namesServer = true,
-  ): void {
-    this.printError(
-      `${command} failed: ${status.text}\n${namesServer ? ASSUMED_CMU_TEXTS.failedOnServer(command, server.name) : ''}`,
-    )
+  /** Prints why a command has failed. That line names no server. */
+  printFailure(command: string, { status }: HsmRefusal): void {
+    this.printError(formatFailure(`${command} failed: `, status))
   }
 
-  /** Prints the success or failure that a server's reply reports. */
-  printResult(
-    command: string,
-    server: CmuServer,
-    reply: HsmReply,
-    failureNamesServer = true,
-  ): void {
-    if (reply.ok) this.printSuccess(command, server)
-    else this.printFailure(command, server, reply, failureNamesServer)
+  /** Prints a server's failure, or its success line, which names the server only in global mode. */
+  printResult(command: string, server: CmuServer, reply: HsmReply): void {
+    if (!reply.ok) this.printFailure(command, reply)
+    else this.print(`${command} success${this.selectedServer ? '' : ` on server ${server.name}`}\n`)
   }
 }
 

@@ -1,58 +1,90 @@
 import { readUtilityFile, writeUtilityFile } from '../../utility/process.js'
 import type { SimulatedCmu } from './program.js'
 import type { CmuServer } from './servers.js'
-import { ASSUMED_CMU_TEXTS, CMU_TEXTS, formatCaution } from './texts.js'
+import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from './texts.js'
 
 /** The argument that takes the place of a password, and makes CMU prompt for one. */
-export const HIDDEN_PASSWORD = '-hpswd'
+const HIDDEN_PASSWORD = '-hpswd'
 
 /**
  * Prints the caution, and returns whether the answer is y. It asks again after anything but y and
  * n, so input that was typed ahead can become the answer.
  */
 export async function confirmAfterCaution(program: SimulatedCmu): Promise<boolean> {
-  program.print(formatCaution(program.settings))
+  program.print(CMU_TEXTS.caution)
   for (;;) {
     const answer = await program.terminal.ask(CMU_TEXTS.continueQuestion)
+    if (answer === 'n') program.print(CMU_TEXTS.canceled)
     if (answer === null || answer === 'y' || answer === 'n') return answer === 'y'
     program.print(CMU_TEXTS.invalidAnswer)
   }
 }
 
 /**
- * Shows a menu until one of its letters is typed.
- * @returns that letter, or null if the input ends
+ * Runs a command on one server after the other. In global mode, a failure opens a menu: R retries,
+ * I skips the server, and A ends the command. Server mode has no menu.
+ * @param run returns null for success, and otherwise the text that comes before the menu
  */
-export async function chooseFromMenu(
-  { terminal }: SimulatedCmu,
-  menu: string,
-  letters: string,
-): Promise<string | null> {
+export async function runWithMenu(
+  program: SimulatedCmu,
+  run: (server: CmuServer) => Promise<string | null>,
+  { canIgnore = true } = {},
+): Promise<void> {
+  for (const server of program.targets) {
+    for (;;) {
+      const failure = await run(server)
+      if (failure === null || program.selectedServer) break
+      program.printError(failure)
+      const choice = await chooseFromMenu(program, canIgnore)
+      if (choice === 'I') break
+      if (choice !== 'R') return
+    }
+  }
+}
+
+/** Shows the menu until one of its letters is typed. Returns that letter, or null if the input ends. */
+async function chooseFromMenu(program: SimulatedCmu, canIgnore: boolean): Promise<string | null> {
+  const menu = canIgnore ? CMU_TEXTS.retryIgnoreAbort : CMU_TEXTS.retryAbort
+  const letters = canIgnore ? ['R', 'I', 'A'] : ['R', 'A']
   for (;;) {
-    const answer = (await terminal.ask(menu))?.trim().toUpperCase() ?? null
-    if (answer === null || [...letters].includes(answer)) return answer
+    const answer = (await program.terminal.ask(menu))?.trim().toUpperCase() ?? null
+    if (answer === null || letters.includes(answer)) return answer
+    program.print(CMU_TEXTS.invalidChoice)
   }
 }
 
 /**
- * Returns the new password, which is the argument or, with `-hpswd`, is asked for twice. Returns
- * null if the two entries differ or the input ends.
+ * Returns a password, which is the argument or, with `-hpswd`, is asked for. Returns null if its
+ * length is wrong or the input ends.
  */
+export async function readPassword(
+  program: SimulatedCmu,
+  argument: string,
+  prompt: string,
+): Promise<string | null> {
+  if (argument !== HIDDEN_PASSWORD) return argument
+  const password = await program.terminal.askHidden(prompt)
+  if (password === null || (password.length >= 7 && password.length <= 32)) return password
+  program.printError(CMU_TEXTS.passwordLength)
+  return null
+}
+
+/** Reads a password like `readPassword`, but asks twice, and returns null if the entries differ. */
 export async function readNewPassword(
   program: SimulatedCmu,
   argument: string,
+  [prompt, repetition]: readonly [string, string],
 ): Promise<string | null> {
-  if (argument !== HIDDEN_PASSWORD) return argument
-  const first = await program.terminal.askHidden(CMU_TEXTS.enterNewPassword)
-  const second = await program.terminal.askHidden(CMU_TEXTS.reenterNewPassword)
-  if (first !== null && first === second) return first
-  program.printError(ASSUMED_CMU_TEXTS.passwordsDiffer)
+  const password = await readPassword(program, argument, prompt)
+  if (password === null || argument !== HIDDEN_PASSWORD) return password
+  if (password === (await program.terminal.askHidden(repetition))) return password
+  program.printError(CMU_TEXTS.passwordsDiffer)
   return null
 }
 
 /**
  * The file of `-2fa`, with a digest and a signature for each HSM.
- * Source: AWS CloudHSM User Guide, `reference-2fa`.
+ * Source: CMU 3.4.4.
  */
 interface MfaFile {
   readonly Data?: readonly { readonly Digest: string; readonly Signature: string }[]
@@ -94,7 +126,9 @@ export async function askMfa(
       const signature = Data.find(({ Digest }) => Digest === digest)?.Signature
       if (signature) signatures.set(server, signature)
     }
-    return signatures
+    if (signatures.size === digests.length) return signatures
+    program.printError(CMU_TEXTS.signatureMissing)
+    return null
   } catch (error) {
     program.printError(ASSUMED_CMU_TEXTS.unreadable(signedPath, (error as Error).message))
     return null
