@@ -53,16 +53,21 @@ test('after SIGKILL during a write, a rollback waits, and restores the old passw
 })
 
 test.each([
-  ['INT', 'cloudhsm-cli'],
-  ['TERM', 'cmu'],
-  ['HUP', 'cloudhsm-cli'],
-] as const)('SIG%s to lockstep and to %s during a write undoes the stage', async (signal, utility) => {
+  ['INT', 'every process', 'cloudhsm-cli'],
+  ['TERM', 'every process', 'cloudhsm-cli'],
+  ['HUP', 'every process', 'cloudhsm-cli'],
+  // CMU itself ends at SIGTERM, so our units and image send it only to lockstep.
+  ['TERM', 'lockstep', 'cmu'],
+] as const)('SIG%s to %s during a write of %s undoes the stage', async (signal, receiver, utility) => {
   await using workspace = await Workspace.open(utility, {
     'before-change': STOP,
     'after-change': START,
   })
   const { child, ended } = workspace.start(`${ROTATE} --json`)
-  workspace.duringFirstWrite(() => signalEveryProcess(Number(child.pid), signal))
+  workspace.duringFirstWrite(() => {
+    if (receiver === 'lockstep') child.kill(`SIG${signal}`)
+    else signalEveryProcess(Number(child.pid), signal)
+  })
 
   await expectCleanPause(workspace, await ended)
   expect(await workspace.passwords()).toEqual(ALL_OLD)

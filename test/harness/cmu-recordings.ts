@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { projectPath } from './project.js'
 
 /** One line that was typed at a prompt, and what CMU then printed up to its next prompt. */
-export interface RecordedTurn {
+interface RecordedTurn {
   readonly prompt: string
   /** Whether an HSM got a fault just before the line was typed. */
   readonly hasFault: boolean
@@ -13,7 +13,7 @@ export interface RecordedTurn {
 }
 
 /** One run of CMU. */
-export interface Recording {
+interface CmuRecording {
   /** All that the terminal has shown, without the notes in square brackets. */
   readonly text: string
   /** What CMU printed before its first prompt. */
@@ -35,7 +35,7 @@ const FAULT_NOTE = /\[the HSM: [\w-]+\]/g
 const EXIT_NOTE = /^\[ended (\d+) after .*\]\n/m
 
 /** Reads a recording, such as `sync-user`. */
-export function readRecording(name: string): Recording {
+export function readRecording(name: string): CmuRecording {
   const file = readFileSync(projectPath('fixtures/cmu', `${name}.txt`), 'utf8')
   const exitCode = EXIT_NOTE.exec(file)?.[1]
   const shown = file.replace(EXIT_NOTE, '')

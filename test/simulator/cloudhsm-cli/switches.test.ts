@@ -203,7 +203,7 @@ describe('HSM types and MFA', () => {
       }))
       const session = new TerminalSession(sim.ready.managementUtility, [config])
       expect(await session.ended).toBe(1)
-      expect(session.transcript).toMatch(/failed:Connection re/)
+      expect(session.transcript).toContain('Connection to one of servers failed')
     }
   })
 

@@ -1,5 +1,5 @@
 import type { CmuCommand } from '../runtime/program.js'
-import { askMfa, readPassword } from '../runtime/prompts.js'
+import { askMfa, readOrAskPassword } from '../runtime/prompts.js'
 import { CMU_TEXTS } from '../runtime/texts.js'
 
 /** Logs in to each server. A refusal opens no menu, and the next server is tried. */
@@ -10,7 +10,7 @@ export const loginHsmCommand: CmuCommand = {
   omitsBlankLines: true,
   run: async (program, args) => {
     const [type = '', name = '', argument = ''] = args
-    const password = await readPassword(program, argument, CMU_TEXTS.enterPassword)
+    const password = await readOrAskPassword(program, argument, CMU_TEXTS.enterPassword)
     if (password === null) return
     const signatures = await askMfa(program, args)
     if (signatures === null) return

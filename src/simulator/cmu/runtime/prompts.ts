@@ -57,7 +57,7 @@ async function chooseFromMenu(program: SimulatedCmu, canIgnore: boolean): Promis
  * Returns a password, which is the argument or, with `-hpswd`, is asked for. Returns null if its
  * length is wrong or the input ends.
  */
-export async function readPassword(
+export async function readOrAskPassword(
   program: SimulatedCmu,
   argument: string,
   prompt: string,
@@ -69,13 +69,13 @@ export async function readPassword(
   return null
 }
 
-/** Reads a password like `readPassword`, but asks twice, and returns null if the entries differ. */
+/** Reads a password like `readOrAskPassword`, but asks twice, and returns null if the entries differ. */
 export async function readNewPassword(
   program: SimulatedCmu,
   argument: string,
   [prompt, repetition]: readonly [string, string],
 ): Promise<string | null> {
-  const password = await readPassword(program, argument, prompt)
+  const password = await readOrAskPassword(program, argument, prompt)
   if (password === null || argument !== HIDDEN_PASSWORD) return password
   if (password === (await program.terminal.askHidden(repetition))) return password
   program.printError(CMU_TEXTS.passwordsDiffer)
