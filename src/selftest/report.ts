@@ -36,7 +36,7 @@ const HEADER_WITHOUT_TRANSCRIPT = `# The transcript is left out, because it woul
 `
 
 /** A user's name or a key's label, in CloudHSM CLI's JSON or in a row of CMU's `listUsers`. */
-const NAME = /(?<="(?:username|label)": ?")[^"]+|(?<=\b(?:CO|CU|AU|PCO) {2,40})\S+/g
+const NAME = /(?<="(?:username|label)": ?")[^"]+|(?<=\b(?:CO|CU|AU|PCO)[ \t]{2,40})\S+/g
 
 /** The first page of a report, which is for people. */
 interface ReportSummary {

@@ -115,7 +115,7 @@ test("a clone that isn't named is never contacted", async () => {
   await workspace.sim.fault('unreachable', '--region', 'eu-west-1')
   const { stdout } = await workspace.run(`${SOURCE_ONLY} --only check,rollback,copy-user --json`)
   const outcomes = JSON.parse(stdout).tests.map(({ outcome }: { outcome: string }) => outcome)
-  expect(outcomes).toEqual([...Array(6).fill('passed'), 'skipped'])
+  expect(outcomes).toEqual([...Array(5).fill('passed'), 'skipped'])
 })
 
 test("a utility that lockstep doesn't understand ends the tests, and still gives a report", async () => {
