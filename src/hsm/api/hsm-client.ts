@@ -27,9 +27,9 @@ export interface HsmClient<Session = HsmSession> {
    */
   readVersion(): Promise<string | null>
   /**
-   * Checks that CMU is new enough to ask for passwords at a prompt. CMU prints no version, so this
-   * starts a login for a user that doesn't exist. Sessions run this check themselves before their
-   * first login.
+   * Checks that CMU is new enough to ask for passwords at a prompt. CMU's `-v` doesn't tell the
+   * versions apart, so this starts a login for a user that doesn't exist. Sessions run this check
+   * themselves before their first login.
    * @throws {LockstepError} `UTILITY_FAILED`, and the errors of `open`
    */
   requirePasswordPrompt?(target: Target, signal: AbortSignal): Promise<void>

@@ -18,7 +18,7 @@ import { CmuSession } from './session.js'
  * connects to an HSM.
  */
 const CMU_STARTED = /Connect(?:ing|ed) to (?:the )?server|aws-cloudhsm ?>/
-/** How long CMU itself waits for a connection. */
+/** How long CMU gets to connect to all of its servers. */
 const CONNECT_TIMEOUT_MS = 120_000
 /** The default response timeout. */
 const RESPONSE_TIMEOUT_MS = 30_000
@@ -109,7 +109,8 @@ export class CmuClient implements HsmClient {
         args: [folder.write('session.cfg', JSON.stringify(config, null, 2))],
         cwd: folder.path,
         // Don't ignore SIGHUP. If lockstep is killed, that signal must end CMU, which isn't known
-        // to exit at the end of its input. CMU 3.4.4 ends at the other two signals all the same.
+        // to exit at the end of its input. CMU 3.4.4 also ends at the other two signals, but the
+        // shell around it survives them, and reports that it has ended.
         ignoredSignals: ['INT', 'TERM'],
       },
     )

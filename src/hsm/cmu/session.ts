@@ -149,7 +149,7 @@ export class CmuSession implements UtilitySession {
     return this.#send([to, from], command, parseSyncUser, from)
   }
 
-  /** Deletes the admin's earlier token for this operation, and gets a new one with `getToken`. */
+  /** Gets a token. If the admin still has one for this operation, all their tokens are deleted first. */
   async requestApproval(
     target: Target,
     operation: keyof Quorum,

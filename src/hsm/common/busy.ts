@@ -6,8 +6,8 @@ import { formatTarget, type Target } from '../api/target.js'
 
 /**
  * Matches the messages for a busy HSM, which has done nothing and hasn't counted a failed login.
- * Both utilities show the HSM's error code, as 0xBB or 187.
- * Source: AWS CloudHSM User Guide, `troubleshoot-hsm-throttling`.
+ * The HSM's error code is 0xBB or 187, for which CMU 3.4.4 prints "HSM is already busy".
+ * Source of the other messages: AWS CloudHSM User Guide, `troubleshoot-hsm-throttling`.
  */
 const BUSY_MESSAGE =
   /could not queue the request|operation is already in progress|\b0x0*bb\b|response code: *187\b|HSM is (?:already )?busy/i

@@ -10,7 +10,7 @@ import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from './runtime/texts.js'
 
 /**
  * Runs the program `cloudhsm_mgmt_util`. Its wrapper passes the settings file before the real
- * program's argument. It imports only Node's own modules, so that it starts quickly.
+ * program's argument. It loads no library for a config in plain JSON, so that it starts quickly.
  * @param lingerMs how long it sleeps after `quit`, as the real program does
  */
 export async function runCmu(
