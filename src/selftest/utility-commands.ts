@@ -61,16 +61,19 @@ export async function sendDeleteUser(
  * @throws {TestFailure | HsmFailure}
  */
 export async function assertQuorumIsReadable(session: HsmSession, target: Target): Promise<void> {
-  if (!(session instanceof CmuSession)) return void (await session.readQuorum(target))
+  if (!(session instanceof CmuSession)) {
+    await session.readQuorum(target)
+    return
+  }
   const { dialog, servers } = session
   for (const service of Object.values(QUORUM_SERVICES)) {
-    const line = `getMValue ${service}`
-    const text = await dialog.read([target], () => servers.query(line, target))
+    const command = `getMValue ${service}`
+    const text = await dialog.read([target], () => servers.query(command, target))
     if (parseMValue(text, service) !== null) continue
     // If the HSM is lost, this throws, and the question stays open.
     await session.ping(target)
     const quotations = nonBlankLines(text).map((line) => new Quotation(line))
-    throw new TestFailure('UTILITY_FAILED', new Message(`"${line}" failed`, ...quotations))
+    throw new TestFailure('UTILITY_FAILED', new Message(`"${command}" failed`, ...quotations))
   }
 }
 

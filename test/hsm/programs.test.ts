@@ -19,6 +19,7 @@ import {
   ADMIN_PASSWORD,
   APP,
   clientOf,
+  DONE,
   failureOf,
   idsOf,
   NEW,
@@ -313,11 +314,12 @@ test("without --config, a cluster's entry needs its ID, a current address, and n
  */
 const IN_SESSION = 'case $(cat session.cfg 2> /dev/null) in *hostname*) ;; *) false ;; esac'
 
-test.each([
-  ['cloudhsm-cli', 'finishes', ['SIGTERM', 'SIGINT', 'SIGHUP'], 'done'],
-  ['cmu', 'leaves unknown', ['SIGTERM'], 'disconnected'],
-] as const)('%s %s a write if all of its processes get %j', async (utility, _, signals, kind) => {
-  const { sim, a, utilityPath, changed } = await startFleet(utility)
+/** Changes a password, while all processes of the utility get signals as the HSM gets the write. */
+async function writeUnderSignals(
+  utility: UtilityName,
+  { a, utilityPath }: Awaited<ReturnType<typeof startFleet>>,
+  signals: readonly NodeJS.Signals[],
+) {
   // The wrapper's parent leads the process group.
   const path = await script(`${IN_SESSION} && echo $PPID > "$0.pid"; exec '${utilityPath}' "$@"`)
   const session = await (await clientWith(utility, path)).open([a], new AbortController().signal)
@@ -327,10 +329,23 @@ test.each([
   using _listening = onHsmRequest((operation) => {
     if (operation === 'change') for (const signal of signals) process.kill(-group, signal)
   })
-  if (utility === 'cmu') await sim.fault('die-after')
-  const write = session.setPassword(a, APP, NEW, SEND).finally(() => session.close())
-  expect(await write.catch((error) => error)).toMatchObject({ kind })
-  expect(await changed()).toEqual(idsOf(a))
+  return await session.setPassword(a, APP, NEW, SEND).finally(() => session.close())
+}
+
+test('cloudhsm-cli finishes a write although all of its processes get signals', async () => {
+  const fleet = await startFleet('cloudhsm-cli')
+  const write = writeUnderSignals('cloudhsm-cli', fleet, ['SIGTERM', 'SIGINT', 'SIGHUP'])
+  expect(await write).toEqual(DONE)
+  expect(await fleet.changed()).toEqual(idsOf(fleet.a))
+})
+
+test('a write counts as disconnected if SIGTERM ends CMU before the reply', async () => {
+  const fleet = await startFleet('cmu')
+  // This fault holds back the reply, so that it can't arrive before the signal.
+  await fleet.sim.fault('die-after', '--operation', 'change')
+  const write = writeUnderSignals('cmu', fleet, ['SIGTERM'])
+  await expect(write).rejects.toMatchObject({ kind: 'disconnected' })
+  expect(await fleet.changed()).toEqual(idsOf(fleet.a))
 })
 
 test("a session doesn't wait for CMU's sleep after quit", async () => {
