@@ -29,7 +29,8 @@ import {
 } from '../hsm/client-config/installation.js'
 import { type GeneratedConfig, generateConfig } from './generate-config.js'
 
-const COMMENTS_DROPPED = "The update drops the old file's comments. Copy any that you still need."
+const COMMENTS_DROPPED =
+  "The new config doesn't keep the old one's comments. Copy any that you still need."
 
 /** The flags of `config generate`. */
 export interface ConfigRequest {
