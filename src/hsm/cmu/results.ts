@@ -51,8 +51,7 @@ export function findLostConnection(text: string): string | undefined {
 
 /**
  * Returns the result of a command that went to one server. Global mode prints `<command> success on
- * server N(<label>)`, or `<command> on server N(<label>) success` in one public transcript. Server
- * mode prints `<command> success`.
+ * server N(<label>)`, and server mode prints `<command> success`.
  * Source: CMU 3.4.4.
  * @throws {UnexpectedOutputError} if the reply names another server
  */
@@ -62,8 +61,7 @@ export function parseResult(reply: string, command: string, server: ServerName):
     if (Number(serverId) === server.serverId && label === server.label) continue
     throw new UnexpectedOutputError(`${command} answered for another server: ${serverId}(${label})`)
   }
-  const onServer = String.raw`on server \d+\([^)]*\)`
-  const success = new RegExp(`^${command} (?:success(?: ${onServer})?|${onServer} success)$`, 'i')
+  const success = new RegExp(String.raw`^${command} success(?: on server \d+\([^)]*\))?$`, 'i')
   return resultOf(text, matchLines(text, success).length > 0)
 }
 

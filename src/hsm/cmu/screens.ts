@@ -70,15 +70,14 @@ export function parseBanner(text: string): Banner {
 interface ServerInfo {
   readonly hostname: string
   readonly hsmId: HsmId
-  /** The state of the connection. CMU 3.4.4 shows `Connected` even after it has lost one. */
-  readonly state: string
 }
 
 /**
  * Matches a row of `info server`. The columns are ID, name, host name, port, state, partition (the
- * HSM ID) and login state.
+ * HSM ID) and login state. The state is of no use, since it stays `Connected` after a lost
+ * connection.
  */
-const ROW = /^\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/
+const ROW = /^\d+\s+\S+\s+(\S+)\s+\d+\s+\S+\s+(hsm-[0-9a-zA-Z]+)\b/
 
 /**
  * Reads the reply of `info server N`.
@@ -89,5 +88,5 @@ export function parseInfoServer(text: string): ServerInfo {
   const [row] = matchLines(text, ROW)
   if (row === undefined)
     throw new UnexpectedOutputError(`"info server" didn't show which HSM answers`)
-  return { hostname: row[2] ?? '', state: row[3] ?? '', hsmId: (row[4] ?? '') as HsmId }
+  return { hostname: row[1] ?? '', hsmId: (row[2] ?? '') as HsmId }
 }

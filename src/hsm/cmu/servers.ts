@@ -136,13 +136,11 @@ export class CmuServers {
   /** Checks with `info server` that CMU is connected to the HSM that AWS lists at this address. */
   async #verifyIdentity(target: Target): Promise<void> {
     const { serverId, label } = this.nameOf(target)
-    const { hsmId, hostname, state } = parseInfoServer(await this.query(`info server ${serverId}`))
+    const { hsmId, hostname } = parseInfoServer(await this.query(`info server ${serverId}`))
     if (hsmId !== target.id || hostname !== label) {
       const message = `CMU connected to ${hsmId} at ${hostname} instead.`
       throw this.dialog.failure('hsms-changed', message)
     }
-    if (state !== 'Connected')
-      throw this.dialog.failure('unreachable', `CMU shows this HSM as ${state}.`)
   }
 }
 

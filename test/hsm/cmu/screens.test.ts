@@ -64,7 +64,6 @@ test('"info server" is understood only with an HSM ID', () => {
     "0\t10.0.0.1        10.0.0.1        2225   Connected   hsm-udw2tkfg3ab  Logged in as 'testuser(CU)'"
   expect(parseInfoServer(heading + server)).toEqual({
     hostname: '10.0.0.1',
-    state: 'Connected',
     hsmId: 'hsm-udw2tkfg3ab',
   })
   expect(() => parseInfoServer(heading)).toThrow(UnexpectedOutputError)
@@ -72,7 +71,6 @@ test('"info server" is understood only with an HSM ID', () => {
 
 test.each([
   ['loginHSM success on server 0(10.0.2.9)', 'done'],
-  ['loginHSM on server 0(10.0.2.9) success', 'done'],
   ['loginHSM success', 'done'],
   ['', 'failed'],
   ['Hello loginHSM success(CU)', 'failed'],
