@@ -354,6 +354,30 @@ describe('cmu', () => {
     })
   })
 
+  test.each([0, 1])('a connection that is lost at a logout is blamed on HSM %i', async (index) => {
+    const { sim, targetsIn, openAsAdmin } = await startFleet('cmu')
+    const targets = await targetsIn(A)
+    const session = await openAsAdmin(...targets)
+    const lost = String(targets[index]?.id)
+    await sim.fault('drop', '--hsm', lost, '--operation', 'logout')
+    expect(await failureOf(session.logout())).toMatchObject({
+      kind: 'disconnected',
+      where: { hsmIds: [lost] },
+    })
+  })
+
+  test('a logout ends each login, and asks no other HSM', async () => {
+    const { sim, a, b, targetsIn, open, openAsAdmin } = await startFleet('cmu')
+    const other = (await targetsIn(A))[1] as Target
+    const session = await open([a, other, b])
+    for (const target of [a, b]) await session.login(target, APP, OLD, SEND)
+    await sim.fault('unreachable', '--hsm', other.id)
+    await session.logout()
+    const admin = await openAsAdmin(a, b)
+    for (const target of [a, b])
+      expect(await admin.setPassword(target, APP, NEW, SEND)).toEqual(DONE)
+  })
+
   test.each([
     ['one HSM, which has menus', 1],
     ['two HSMs', 2],

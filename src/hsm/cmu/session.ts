@@ -11,7 +11,7 @@ import {
   type UtilitySession,
   type WriteOptions,
 } from '../api/hsm-client.js'
-import type { Target } from '../api/target.js'
+import type { Target, TargetId } from '../api/target.js'
 import type { DialogCommand, Question } from '../common/dialog.js'
 import type { SessionFolder } from '../common/session-folder.js'
 import { requireOneWord } from '../pty/safe-input.js'
@@ -34,11 +34,14 @@ const DELETE_ALL = 4
 const CONFIRMATION: Question<CmuPrompt> = { prompts: ['continue'], answer: 'y' }
 
 /**
- * A session of CMU. Logins and writes go to one HSM at a time, and passwords are typed at prompts.
+ * A session of CMU. Each command goes to one HSM at a time, because CMU's messages for a failure
+ * don't say which HSM it was. Passwords are typed at prompts.
  * `HsmSession` and `UtilitySession` describe the results and errors of its methods.
  */
 export class CmuSession implements UtilitySession {
   readonly #folder: SessionFolder
+  /** The HSMs that were sent a login since the last logout. */
+  readonly #loginTargets = new Map<TargetId, Target>()
 
   /**
    * Wraps a CMU that is already connected.
@@ -72,10 +75,7 @@ export class CmuSession implements UtilitySession {
     }))
   }
 
-  /**
-   * Reads how many approvals a service needs. It asks only this HSM, because in global mode, a
-   * failure of any other would end the command too.
-   */
+  /** Reads how many approvals a service needs. */
   async #readMValue(target: Target, service: number): Promise<number> {
     const value = parseMValue(await this.servers.query(`getMValue ${service}`, target), service)
     // A missing value counts as no quorum, unless `listUsers` finds that the HSM is lost.
@@ -102,16 +102,20 @@ export class CmuSession implements UtilitySession {
         answer: () => this.#folder.sign(token, addSignatures),
       })
     }
+    this.#loginTargets.set(target.id, target)
     return this.#send([target], { line, questions, beforeSend }, (text, answered) =>
       parseLogin(text, this.servers.nameOf(target), answered > 0),
     )
   }
 
-  /** Sends `logoutHSM` to all HSMs of the session. */
+  /** Sends `logoutHSM` to each HSM that was sent a login, and stops if one is lost. */
   async logout(): Promise<void> {
-    await this.dialog.runExclusive(this.servers.targets, () =>
-      this.dialog.retry(() => this.servers.query('logoutHSM')),
+    const { dialog, servers } = this
+    const logouts = [...this.#loginTargets.values()].map((target) =>
+      dialog.runExclusive([target], () => dialog.retry(() => servers.query('logoutHSM', target))),
     )
+    this.#loginTargets.clear()
+    await Promise.all(logouts)
   }
 
   /** Sends `changePswd` to one HSM. */
