@@ -204,7 +204,7 @@ export class Deployment {
     ).describeClusters()
     const certificate = join(this.sim.dir, 'customerCA.crt')
     await writeFile(certificate, cluster?.Certificates?.ClusterCertificate ?? '')
-    const server = { hostname: cluster?.Hsms?.[0]?.EniIp, enable: true }
+    const hostname = cluster?.Hsms?.[0]?.EniIp
     const path = this.#env['LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG'] ?? ''
     this.#env[utility === 'cmu' ? 'LOCKSTEP_CMU_CONFIG' : 'LOCKSTEP_CLOUDHSM_CLI_CONFIG'] = path
     const configs = {
@@ -212,16 +212,20 @@ export class Deployment {
         clusters: [
           {
             type: 'hsm1',
-            cluster: { hsm_ca_file: certificate, servers: [{ ...server, port: 2223 }] },
+            cluster: {
+              hsm_ca_file: certificate,
+              servers: [{ hostname, port: 2223, enable: true }],
+            },
           },
         ],
       },
       cmu: {
         servers: [
           {
-            ...server,
             name: 'first',
+            hostname,
             port: 2225,
+            enable: 'yes',
             e2e_encryption: { owner_cert_path: certificate },
           },
         ],
