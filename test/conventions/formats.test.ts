@@ -16,11 +16,12 @@ import {
 } from '../../src/dr/record/record-schema.js'
 import { unchangedResult } from '../../src/family/results/command-result.js'
 import { STATE_FORMAT, stateSchema } from '../../src/family/state/document.js'
+import { wasRefused } from '../../src/family/state/refusals.js'
 import { rotateAdmins } from '../../src/rotation/rotate-admins.js'
 import { errorOf } from '../assertions/errors.js'
 import { commandsIn, stepText } from '../assertions/screens.js'
 import { projectPath } from '../harness/project.js'
-import { ADMIN_STATE, AP, EU, STATE, US, USER } from '../world/layout.js'
+import { A, ADMIN_STATE, AP, EU, STATE, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
 
@@ -47,6 +48,15 @@ describe('a state', () => {
     world.cloud.write(US, STATE, fixture(file))
     expect((await world.change('resume')).outcome).toBe('done')
     expect(world.hsms.accept('app_crypto', new Secret('TEST-second-2'))).toBe(true)
+  })
+
+  test("tells any host which password was refused, since the hash's parameters are fixed", () => {
+    const state = stateSchema.parse(JSON.parse(fixture('state-1.json')))
+    const user = { type: 'CU', name: 'app_crypto' } as const
+    const refusals = ['TEST-mistaken-3', 'TEST-second-2'].map((text) =>
+      wasRefused(state, { clusterId: A }, { user, password: new Secret(text) }),
+    )
+    expect(refusals).toEqual([true, false])
   })
 
   test.each([

@@ -34,7 +34,7 @@ test.each([
     return exitCode
   }
 
-  // A refused password is in the state once more, and an error is about it.
+  // An error is about a password that was refused.
   await workspace.fleet.fault('refuse-login', '--user=CU:app_crypto', '--region=eu-west-1')
   expect(await run(`${ROTATE} ${LOGS}`)).toBe(4)
   await run('status --json')

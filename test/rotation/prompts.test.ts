@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals'
 import { Secret } from '../../src/core/text/secret.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import { PROMPT_SOURCE } from '../../src/family/settings/password-source.js'
+import { hashRefusedPassword } from '../../src/family/state/refusals.js'
 import { openClones } from '../../src/users/clones.js'
 import { syncUser } from '../../src/users/sync-user.js'
 import { errorOf } from '../assertions/errors.js'
@@ -9,6 +10,7 @@ import { stepText } from '../assertions/screens.js'
 import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
 import { TWO_REGIONS } from '../world/each-call.js'
 import {
+  A,
   ADMIN,
   ADMIN_PASSWORD,
   ADMIN_STATE,
@@ -175,7 +177,25 @@ test('a typo stays out of the state, but an earlier refusal stays in it', async 
   await errorOf(world.change('rotate', { currentPasswords }))
   world.typed.push(TYPO, stored)
   await errorOf(world.change('rotate', AT_A_TERMINAL))
-  expect(JSON.stringify(world.state(US)).match(/TEST-\w+/g)).toEqual([stored.reveal()])
+  expect(world.state(US)?.clusters[A]?.users[`CU:${USER}`]?.refused).toEqual([
+    { passwordHash: hashRefusedPassword(stored, A) },
+  ])
+})
+
+test("two swapped prompts leave the admin's password in no version of the state", async () => {
+  const world = new World()
+  world.typed.push(FIRST_PASSWORD, ADMIN_PASSWORD, ADMIN_PASSWORD)
+  const currentPasswords = [{ user: USER, source: PROMPT_SOURCE }]
+  const error = await errorOf(
+    world.run(
+      (family) => change(family, 'repair', { confirm: world.confirm, currentPasswords }),
+      TYPED_ADMIN,
+    ),
+  )
+  expect(error.code).toBe('LOGIN_REFUSED')
+  const versions = world.settings.regions.flatMap((region) => world.cloud.versionsOf(region, STATE))
+  expect(JSON.stringify(versions).includes(hashRefusedPassword(ADMIN_PASSWORD, A))).toBe(true)
+  expect(JSON.stringify(versions).includes(ADMIN_PASSWORD.reveal())).toBe(false)
 })
 
 test('an empty answer rotates without a rollback', async () => {

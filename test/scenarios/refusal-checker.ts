@@ -1,4 +1,5 @@
 import type { ClusterId } from '../../src/core/ids.js'
+import { hashRefusedPassword } from '../../src/family/state/refusals.js'
 import type { Call } from '../world/calls.js'
 import { ADMIN_STATE, isAdminName, STATE } from '../world/layout.js'
 import { MAX_READ_LAG_MS, type World } from '../world/world.js'
@@ -145,7 +146,10 @@ export class RefusalChecker {
     const record = users?.[`${isAdminName(user) ? 'CO' : 'CU'}:${user}`]
     const refusal = this.#isRestartOnlyUndo(user)
       ? record?.refusedAsAdmin
-      : record?.refused.find((entry) => entry.password === password?.reveal())
+      : record?.refused.find(
+          ({ passwordHash }) =>
+            password && passwordHash === hashRefusedPassword(password, clusterId as ClusterId),
+        )
     return refusal !== undefined && (refusal.hsms?.some((id) => hsmIds.includes(id)) ?? true)
   }
 

@@ -24,6 +24,7 @@ const id = z.string().regex(/^\w[\w-]{0,63}$/)
 const time = z.iso.datetime()
 const user = z.string().regex(/^[A-Z]+:\w{1,31}$/)
 const hsmId = z.string().refine(isHsmId)
+const hash = z.string().regex(/^[0-9a-f]{64}$/)
 const secret = z.codec(z.string(), z.instanceof(Secret), {
   decode: (text) => new Secret(text),
   encode: (value) => value.reveal(),
@@ -95,7 +96,8 @@ const outageSchema = attribution.extend({
 const refusingHsms = z.array(hsmId).optional()
 
 const refusalSchema = z.strictObject({
-  password: secret,
+  /** Only a hash, since a person may have typed the admin's password. See `hashRefusedPassword`. */
+  passwordHash: hash,
   hsms: refusingHsms,
   /** Present once lockstep has tried the password again unasked, which is allowed only once. */
   wasRetried: z.literal(true).optional(),
@@ -147,10 +149,7 @@ export const stateSchema = z.strictObject({
    * The SHA-256 of the cluster certificate, which clones and restored clusters share. It says whose
    * passwords these are. Null until the state has a password, and AWS has shown a certificate.
    */
-  certificate: z
-    .string()
-    .regex(/^[0-9a-f]{64}$/)
-    .nullable(),
+  certificate: hash.nullable(),
   generations: z.array(generationSchema),
   /**
    * The decisions, oldest first. The last decision's generation is the "desired" one, which

@@ -1,8 +1,11 @@
 // The state remembers which passwords were refused, because about five failed logins lock a user.
 
+import { scryptSync } from 'node:crypto'
+import { getOrCreate } from '../../core/collections.js'
 import type { ClusterId, HsmId } from '../../core/ids.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
+import type { Secret } from '../../core/text/secret.js'
 import { type Refusal, type RegionState, setUserRecord, userRecord } from './document.js'
 
 /** Some HSMs of a cluster or, without `hsmIds`, the cluster as a whole. */
@@ -10,6 +13,9 @@ export interface RefusalScope {
   readonly clusterId: ClusterId
   readonly hsmIds?: readonly HsmId[] | undefined
 }
+
+/** The results of `hashRefusedPassword`, by cluster and password, since scrypt is slow on purpose. */
+const hashes = new Map<string, string>()
 
 /** Tells whether the state remembers that any of these HSMs has refused this password. */
 export function wasRefused(
@@ -52,7 +58,8 @@ export function setRefusal(draft: RegionState, scope: RefusalScope, credential: 
   const earlierRefusal = findRefusal(draft, scope, credential)
   forgetRefusal(draft, clusterId, credential)
   const { refused } = userRecord(draft, clusterId, credential.user)
-  const refusal = { ...earlierRefusal, password: credential.password, hsms: hsmIds && [...hsmIds] }
+  const passwordHash = hashRefusedPassword(credential.password, clusterId)
+  const refusal = { ...earlierRefusal, passwordHash, hsms: hsmIds && [...hsmIds] }
   setUserRecord(draft, clusterId, credential.user, { refused: [...refused, refusal] })
 }
 
@@ -63,7 +70,9 @@ export function forgetRefusal(
   credential: Credential,
 ): void {
   const { refused } = userRecord(draft, clusterId, credential.user)
-  const otherRefusals = refused.filter(({ password }) => !password.equals(credential.password))
+  const otherRefusals = refused.filter(
+    ({ passwordHash }) => passwordHash !== hashRefusedPassword(credential.password, clusterId),
+  )
   setUserRecord(draft, clusterId, credential.user, { refused: otherRefusals })
 }
 
@@ -108,7 +117,17 @@ export function findRefusal(
   { clusterId }: RefusalScope,
   { user, password }: Credential,
 ): Refusal | undefined {
-  return userRecord(state, clusterId, user).refused.find((refusal) =>
-    refusal.password.equals(password),
+  return userRecord(state, clusterId, user).refused.find(
+    ({ passwordHash }) => passwordHash === hashRefusedPassword(password, clusterId),
+  )
+}
+
+/**
+ * Returns a password's scrypt hash in hexadecimal, salted with a cluster's ID. Every host must get the
+ * same result, so the parameters are part of the state's format. They take 16 MiB of memory.
+ */
+export function hashRefusedPassword(password: Secret, clusterId: ClusterId): string {
+  return getOrCreate(hashes, `${clusterId} ${password.reveal()}`, () =>
+    scryptSync(password.reveal(), clusterId, 32, { N: 2 ** 14, r: 8, p: 1 }).toString('hex'),
   )
 }
