@@ -14,7 +14,7 @@ import type { FamilySettings } from '../settings/settings.js'
 import type { StateBackend } from '../state/backend.js'
 import type { RegionState } from '../state/document.js'
 import { FileBackend } from '../state/file-backend.js'
-import { FileKey, requireNewStateKey } from '../state/file-key.js'
+import { FileKey, requireNewStateKey, usedPartOf } from '../state/file-key.js'
 import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
 import { StoredState } from '../state/stored-state.js'
 
@@ -185,9 +185,25 @@ export class FamilyStates {
     // All Regions share one key, so a person is asked only once. A key in Secrets Manager is the
     // exception: each Region reads its own secret, so that it doesn't depend on another Region.
     const cacheKey = stateKey.kind === 'secretsmanager' ? scope.region : path
-    const read = (isNew: boolean) => this.#readStateKey(scope, isNew)
+    const read = (isNew: boolean) =>
+      isNew ? this.#readNewStateKey(scope) : this.#readStateKey(scope, false)
     const promptIo = stateKey.kind === 'prompt' ? this.family.io : undefined
     return getOrCreate(this.#fileKeys, cacheKey, () => new FileKey(path, read, promptIo))
+  }
+
+  /**
+   * Reads a new `state-key`. A command runs twice, because nothing could open the state again if
+   * its output was a banner or a random key. Other sources are read once, since a file may be a pipe.
+   */
+  async #readNewStateKey(scope: AwsScope): Promise<Secret> {
+    const key = await this.#readStateKey(scope, true)
+    if (this.family.settings.stateKey.kind !== 'command') return key
+    if (usedPartOf(key).equals(usedPartOf(await this.#readStateKey(scope, true)))) return key
+    throw new LockstepError(
+      'PASSWORD_UNUSABLE',
+      'the command of state-key ran twice, and printed two different keys',
+      'Make it print the same key each time, and nothing before it. lockstep uses an age identity, or else the first line.',
+    )
   }
 
   /** Reads `state-key`, the passphrase or age identity that unlocks a `FileKey`. */

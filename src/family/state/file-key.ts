@@ -106,6 +106,11 @@ export function requireNewStateKey(key: Secret): void {
   throw new LockstepError('PASSWORD_UNUSABLE', message)
 }
 
+/** Returns the part of a `state-key` that is used: its age identity, or else its first line. */
+export function usedPartOf(key: Secret): Secret {
+  return new Secret(findIdentity(key) ?? firstLine(key.reveal()))
+}
+
 async function encrypt(text: Secret, key: Secret): Promise<Uint8Array> {
   const { Encrypter, identityToRecipient } = await import('age-encryption')
   const encrypter = new Encrypter()

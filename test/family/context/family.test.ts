@@ -1,4 +1,5 @@
-import { chmod, writeFile } from 'node:fs/promises'
+import { execFileSync } from 'node:child_process'
+import { chmod, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import { generateIdentity } from 'age-encryption'
@@ -189,6 +190,34 @@ describe("a family's context", () => {
     }
   })
 
+  test.each([
+    [
+      'a banner at its first call',
+      'test -e ran || { touch ran; echo Signed in.; }; echo TEST-phrase',
+    ],
+    ['a random key', 'echo TEST-phrase-$$'],
+  ])('a new state-key is refused if its command prints %s', async (_, command) => {
+    expect((await errorOf(writeState(`command:${command}`))).code).toBe('PASSWORD_UNUSABLE')
+    expect((await readdir(folder, { recursive: true })).join()).not.toContain('.age')
+  })
+
+  test.each([
+    ['a passphrase', async () => 'echo TEST-phrase; echo A note of $$'],
+    ['an identity', async () => `echo "# read by $$"; echo ${await generateIdentity()}`],
+  ])("the command for %s may vary what isn't used, and runs twice only for a new state", async (_, print) => {
+    const stateKey = `command:echo ran >> calls; ${await print()}`
+    for (const calls of [2, 3]) {
+      await writeState(stateKey)
+      expect(await readFile(join(folder, 'calls'), 'utf8')).toBe('ran\n'.repeat(calls))
+    }
+  })
+
+  test('a new state-key may come from a pipe, which can be read only once', async () => {
+    execFileSync('mkfifo', [join(folder, 'pipe')])
+    await Promise.all([writeFile(join(folder, 'pipe'), 'TEST-phrase'), writeState('file:pipe')])
+    await writeState('command:echo TEST-phrase')
+  })
+
   test("a rehearsal doesn't write the real file: state", async () => {
     io = new RecordingIo([await generateIdentity()])
     const real = await open()
@@ -241,6 +270,12 @@ describe("a family's context", () => {
 
 function open(keys?: object, options?: OpenFamilyOptions): Promise<FamilyContext> {
   return openInFolder(folder, io, keys, options)
+}
+
+/** Reads and writes a Region's `file:` state, as a new run with this `state-key` would. */
+async function writeState(stateKey: string): Promise<void> {
+  const state = (await open({ 'state-key': stateKey })).states.backendOf(US)
+  await state.write(await state.read(), new Secret('{}'))
 }
 
 /** Reads the user's password from a source, and returns it as plain text. */
