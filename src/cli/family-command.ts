@@ -1,8 +1,9 @@
 import { Message } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
-import type { Io } from '../core/io/io.js'
+import type { Io, RerunResult } from '../core/io/io.js'
+import type { FlagValues } from '../core/steps/command.js'
 import { envVariableOf, mapGlobalFlags } from '../core/steps/global-flags.js'
-import { Families } from '../family/context/families.js'
+import { Families, UNKNOWN_FAMILY } from '../family/context/families.js'
 import { type FamilyContext, type OpenFamilyOptions, openFamily } from '../family/context/family.js'
 import { clusterAndRegionSettingsOf } from '../family/settings/settings.js'
 import { readSettingsFile, type SettingsFile } from '../family/settings/settings-file.js'
@@ -16,6 +17,7 @@ export abstract class FamilyCommand extends BaseCommand {
    */
   protected readonly ignoresMisplacedSettings: boolean = false
   #settingsFile: Promise<SettingsFile> | undefined
+  #hasUnknownName = false
 
   /** Reads lockstep.yaml, or the file of `--file`. Later calls return the same result. */
   protected readSettings(): Promise<SettingsFile> {
@@ -48,7 +50,11 @@ export abstract class FamilyCommand extends BaseCommand {
     lost: readonly RegionName[] = [],
   ): Promise<Families> {
     const allNames = (await this.readSettings()).names
-    const names = requestedNames.length > 0 ? [...new Set(requestedNames)] : allNames
+    const safeNames = requestedNames.map((name) =>
+      allNames.includes(name) ? name : UNKNOWN_FAMILY,
+    )
+    const names = safeNames.length > 0 ? [...new Set(safeNames)] : allNames
+    this.#hasUnknownName = names.includes(UNKNOWN_FAMILY)
     const isWholeFile = allNames.length > 1 && allNames.every((name) => names.includes(name))
     const skip = this.skip.withRegions(lost)
     const families = await Families.open(
@@ -63,6 +69,11 @@ export abstract class FamilyCommand extends BaseCommand {
       .flatMap(({ settings }) => clusterAndRegionSettingsOf(settings))
       .filter(({ region }) => !skip.regions.includes(region))
     return families
+  }
+
+  /** Returns this run's own command, unless that would repeat an unknown family's name. */
+  protected override rerun(added?: FlagValues): RerunResult {
+    return this.#hasUnknownName ? { type: 'unsafe-to-suggest' } : super.rerun(added)
   }
 
   /** Opens the named family. The name may be left out if the settings have only one family. */

@@ -74,7 +74,8 @@ export default class Check extends FamilyCommand {
     const report = { checkedAt: new Date().toISOString(), families }
     const chosenFormat = FORMATS.find((candidate) => candidate === this.format)
     const format = chosenFormat ?? (this.jsonEnabled() ? 'json' : 'table')
-    const isSubset = families.length < (await this.readSettings()).names.length
+    const { names } = await this.readSettings()
+    const isSubset = names.some((name) => !selectedFamilies.names.includes(name))
     const table = renderCheck(report, flags.verbose, isSubset)
     const { globalFlags } = this.io
     const documents = {

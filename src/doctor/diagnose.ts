@@ -21,7 +21,7 @@ import { LockstepCommand } from '../core/steps/command.js'
 import type { Step } from '../core/steps/step.js'
 import { pluralize } from '../core/text/format.js'
 import { tryOrNull } from '../core/try-or-null.js'
-import type { Families } from '../family/context/families.js'
+import { type Families, UNKNOWN_FAMILY } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { INIT_EXAMPLE } from '../family/settings/settings-file.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
@@ -65,9 +65,10 @@ export async function diagnoseFamilies(families: Families): Promise<Diagnosis> {
   // Remove duplicates. Families share this host, clusters share their certificate files and their
   // admin's secret, and every session reports a faulty file again.
   const checks = distinctBy(allChecks, ({ region, message }) => `${region} ${message.headline}`)
-  const next = stepForProblems(checks, new LockstepCommand('doctor', {}, families.names)) ?? {
+  const names = families.names.filter((name) => name !== UNKNOWN_FAMILY)
+  const next = stepForProblems(checks, new LockstepCommand('doctor', {}, names)) ?? {
     instruction: 'Try the password in each Region:',
-    command: new LockstepCommand('check', {}, families.names),
+    command: new LockstepCommand('check', {}, names),
   }
   return { checks, next }
 }

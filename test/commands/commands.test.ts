@@ -406,9 +406,7 @@ describe('a typo', () => {
     'repair payments -y',
     'check payments --admin-login',
   ])("in the admin's secret gets no second --retry from %s, which would end by locking the admin", async (line) => {
-    const file = join(fleet.dir, 'wrong-admin.yaml')
-    await writeFile(file, SETTINGS.replace(/admin-password: .*/, 'admin-password: env:WRONG'))
-    process.env['WRONG'] = 'TEST-mistyped'
+    const file = await settingsWithWrongAdminPassword()
     const { stdout, stderr } = await run(`${line} --retry --file ${file}`)
     expect(stdout + stderr).toMatch(/password of admin/)
     expect(stdout + stderr).not.toMatch(/lockstep .*--retry/)
@@ -426,12 +424,38 @@ describe('a misplaced password', () => {
     'repair payments --admin-password hunter22',
     'repair payments --current-password app_crypto=hunter22',
     'check --format hunter22 --json',
+    'dr:runbook payments hunter22',
   ])('"%s" is a usage error that does not repeat it', async (line) => {
     const { exitCode, stdout, stderr } = await run(line)
     expect(exitCode).toBe(2)
     expect(stdout + stderr).not.toContain('hunter22')
   })
+
+  test.each([
+    'check payments --admin-login hunter22',
+    'check payments --admin-login hunter22 --json',
+    'check payments hunter22 --format html',
+    'check payments hunter22 --format prometheus',
+    'status payments hunter22 --json',
+    'doctor payments hunter22',
+  ])('"%s" reports on the known family and fails, without repeating the other name', async (line) => {
+    // A wrong password leads to a step that would repeat the command line.
+    const file = await settingsWithWrongAdminPassword()
+    const { exitCode, stdout, stderr } = await run(`${line} --file ${file}`)
+    expect(exitCode).not.toBe(0)
+    expect(stdout).toContain('us-east-1')
+    expect(stdout + stderr).not.toContain('hunter22')
+    expect(stdout).not.toMatch(/lockstep (check|doctor|status) .*\(unknown\)/)
+  })
 })
+
+/** Writes settings whose `admin-password` reads a wrong password, and returns their path. */
+async function settingsWithWrongAdminPassword(): Promise<string> {
+  const file = join(fleet.dir, 'wrong-admin.yaml')
+  await writeFile(file, SETTINGS.replace(/admin-password: .*/, 'admin-password: env:WRONG'))
+  process.env['WRONG'] = 'TEST-mistyped'
+  return file
+}
 
 /** Writes settings in which `payments` has a further key, and returns their path. */
 async function settingsWith(line: string): Promise<string> {

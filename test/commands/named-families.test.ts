@@ -35,5 +35,8 @@ test('status and check resume all only if they have seen every family, since ano
     expect(pageText(ofAll.stdout)).toContain('rotate resume --all')
     const ofTwo = await runOnFleet(host, command, 'p1', 'p2')
     expect(pageText(ofTwo.stdout)).toContain('rotate resume p2')
+    const withTypo = await runOnFleet(host, command, 'p1', 'p2', 'typo')
+    expect(pageText(withTypo.stdout)).toContain('rotate resume p2')
+    expect(pageText(withTypo.stdout)).not.toContain('--all')
   }
 })

@@ -28,6 +28,9 @@ interface FamilySelection {
   readonly skip: Skip
 }
 
+/** What reports call a name that lockstep.yaml lacks, since that may be a misplaced password. */
+export const UNKNOWN_FAMILY = '(unknown)'
+
 const READ_CONCURRENCY = 8
 const CHANGE_CONCURRENCY = 4
 
