@@ -1,4 +1,5 @@
 import type { Agent, ClientRequest } from 'node:http'
+import querystring from 'node:querystring'
 import type { ConnectionOptions } from 'node:tls'
 import { LockstepError } from '../core/errors/errors.js'
 
@@ -32,7 +33,9 @@ export function proxyFor(hostname: string, port = 443): URL | null {
   if (!proxy || exempt.some((entry) => matchesHost(entry, hostname, port))) return null
 
   const url = proxy.includes('://') ? proxy : `http://${proxy}`
-  if (/^https?:/i.test(url) && URL.canParse(url)) return new URL(url)
+  // An unencoded /, \, ? or # ends the host, so the password's beginning would be shown as the host.
+  const hasBrokenLogin = /:\/\/.*[/\\?#].*@/s.test(url)
+  if (/^https?:/i.test(url) && URL.canParse(url) && !hasBrokenLogin) return new URL(url)
   throw new LockstepError(
     'USAGE',
     "HTTPS_PROXY isn't the URL of an HTTP proxy",
@@ -78,10 +81,20 @@ export async function openTunnel(
       throw Object.assign(new Error(message), { code: 'ECONNABORTED' })
     }
   }
-  return new Tunnel(proxy, {
+  // With DEBUG=*, the library prints its URL, so it gets the login as a header instead.
+  return new Tunnel(proxy.origin, {
+    headers: loginHeaders(proxy),
     ...(tls.secureContext && { secureContext: tls.secureContext }),
     signal,
   })
+}
+
+/** Returns the header for the login in a proxy's URL, if it has one. */
+function loginHeaders({ username, password }: URL): Record<string, string> {
+  if (!username && !password) return {}
+  // Unlike `decodeURIComponent`, this doesn't throw at a % that begins no code.
+  const login = querystring.unescape(`${username}:${password}`)
+  return { 'Proxy-Authorization': `Basic ${Buffer.from(login).toString('base64')}` }
 }
 
 /** Matches one entry of `NO_PROXY`: `*`, or a domain or address with an optional `:PORT`. */

@@ -521,6 +521,30 @@ describe('a proxy and a CA bundle', () => {
   })
 
   test.each([
+    '/',
+    '\\',
+    '?',
+    '#',
+  ])('a password with a plain %s is refused, and not shown as a port', async (character) => {
+    using _proxy = await startProxy(`54321${character}TEST-SECRET`)
+    const error = await errorOf(describeClusters(aws, EU))
+    expect(error.code).toBe('USAGE')
+    expect(inspect(error)).not.toMatch(/54321|TEST-SECRET/)
+  })
+
+  test.each([
+    ['TEST-p%2F%5C%3F%23ss', 'TEST-p/\\?#ss'],
+    ['TEST-p@s:s', 'TEST-p@s:s'],
+    ['TEST-100%', 'TEST-100%'],
+  ])('the password %s reaches the proxy, also with a / after the port', async (written, meant) => {
+    nock.restore()
+    using proxy = await startAwsBehindProxy(home.path('ca.pem'), `me:${meant}`)
+    process.env['HTTPS_PROXY'] = `http://me:${written}@127.0.0.1:${proxy.proxyPort}/`
+    process.env['AWS_CA_BUNDLE'] = home.path('ca.pem')
+    expect(await describeClusters(aws, EU)).toEqual([])
+  })
+
+  test.each([
     ['a call', EU],
     ['a sign-in', { ...EU, roleArn: ROLE }],
   ])('%s blames the Region if a proxy says 503, but not if it says 401 or is down', async (_, scope) => {

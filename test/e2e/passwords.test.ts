@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { tryOrNull } from '../../src/core/try-or-null.js'
+import { runLockstep } from '../harness/lockstep.js'
 import { secretFinder } from '../harness/secret-search.js'
 import { FILE_STATE, PASSWORDS, ROTATE, Workspace } from '../harness/workspace.js'
 import { descendantsOf } from './descendants.js'
@@ -73,6 +74,20 @@ test("a run that fails early gives no child a password's variable, not even of a
   const inherited = readFileSync(join(workspace.folder, 'notify.env'), 'utf8')
   expect(findPasswords(inherited).length).toBe(0)
   expect(inherited.includes('KEY=kept')).toBe(true)
+})
+
+test("a proxy's password isn't in the output of DEBUG", async () => {
+  const { stdout, stderr } = await runLockstep(['clusters', 'list', '--region', 'eu-west-1'], {
+    env: {
+      DEBUG: '*',
+      HTTPS_PROXY: `http://me:${encodeURIComponent(PASSWORDS.old)}@127.0.0.1:1`,
+      AWS_ACCESS_KEY_ID: 'A',
+      AWS_SECRET_ACCESS_KEY: 'B',
+      AWS_MAX_ATTEMPTS: '1',
+    },
+  })
+  expect(findPasswords(stdout + stderr).length).toBe(0)
+  expect(stderr).toContain('https-proxy-agent')
 })
 
 /**
