@@ -8,6 +8,13 @@ import { startLockstepInTerminal } from './terminal.js'
 
 const DELIVER = 'lockstep password get --to file:$LOCKSTEP_REGION.password'
 
+/** The variable that makes a `hook-timeout` of seven minutes expire at once. */
+const EXPIRED_HOOK_TIMEOUT = {
+  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(`
+    const { timeout } = AbortSignal
+    AbortSignal.timeout = (ms) => (ms === 7 * 60_000 ? AbortSignal.abort() : timeout(ms))`)}`,
+}
+
 afterAll(runUtilitiesInProcess())
 
 test("a job's hook calls the lockstep that runs it, and the PATH's own version of any other program", async () => {
@@ -66,6 +73,22 @@ test('in a job, hook-timeout ends before-change even in a terminal, and the stag
   expect(await workspace.read('hooks.txt')).toBe('start\n')
   expect(screen.text()).toContain('asked applications to stop')
   expect((await workspace.passwords()).hsms).toEqual(['old', 'old'])
+})
+
+test.each([
+  ["doesn't apply to a person at a terminal", 'exec "$@"', 'new'],
+  ['applies if stderr is a pipe, as under Ansible', '"$@" 2>&1 | cat', 'old'],
+])('hook-timeout %s', async (_, line, password) => {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
+    'hook-timeout': '7m',
+    'before-change': 'true',
+    'after-change': 'true',
+  })
+  const host = workspace.host(EXPIRED_HOOK_TIMEOUT)
+  const screen = startLockstepInTerminal(ROTATE.split(' '), host, line)
+  await screen.ended
+  expect(screen.text().includes('exceeded its hook-timeout')).toBe(password === 'old')
+  expect((await workspace.passwords()).hsms).toEqual([password, password])
 })
 
 test("a person's hook can ask on the terminal, although lockstep's output goes to a pipe", async () => {

@@ -64,8 +64,8 @@ export class FamilyHooks {
 
   /**
    * Runs a hook for one Region if the settings have it. The hook acts in that Region's account. In
-   * a job or without a terminal, it's terminated after `hook-timeout`. `HOOK_RULES` says whether a
-   * signal terminates it.
+   * a job, or if stderr isn't a terminal, it's terminated after `hook-timeout`. `HOOK_RULES` says
+   * whether a signal terminates it.
    * @throws {LockstepError} a `HookFailure`, or one of the `AWS_` codes
    */
   async run(name: HookName, { region, users, generation, isJob }: HookScope): Promise<void> {
@@ -83,7 +83,9 @@ export class FamilyHooks {
     await this.family.io.flush?.()
     const { hookTimeoutMs } = this.family.settings
     const mayAskPerson = !isJob && hasControllingTerminal()
-    const timeout = mayAskPerson ? null : AbortSignal.timeout(hookTimeoutMs)
+    // Ansible opens a terminal that nobody sees, and collects the output through pipes.
+    const isWatched = mayAskPerson && process.stderr.isTTY
+    const timeout = isWatched ? null : AbortSignal.timeout(hookTimeoutMs)
     const { endsOnSignal, endsChildren } = HOOK_RULES[name]
     const interrupt = endsOnSignal ? this.family.io.signal : null
     const startedAt = this.family.clock.now()

@@ -154,7 +154,7 @@ export const familySchema = z.strictObject({
   'hook-timeout': duration
     .refine((ms) => ms > 0 && ms <= UNIT_MS.d, 'must be between 1s and 1d')
     .prefault('90m')
-    .describe('How long one call of a hook may take in a job, or without a terminal.'),
+    .describe("How long one call of a hook may take in a job, or if stderr isn't a terminal."),
   stages: z
     .array(
       z
