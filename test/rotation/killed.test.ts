@@ -45,6 +45,26 @@ test("a person isn't asked to take over, but still waits for a write in flight",
   expect(textOf(renderPlans(plans).flat())).toMatch(/before-change is still running/)
 })
 
+test('a rotation that is retried names the stopped Region, on any host', async () => {
+  const world = await worldWithKilledJob()
+  const elsewhere = await errorOf(world.change('rotate'))
+  expect(elsewhere.code).toBe('IN_USE')
+  expect(elsewhere.message).toMatch(/If that run was killed.*, and us-east-1 may be down/)
+  using _ = onSameHost()
+  const here = await errorOf(world.change('rotate'))
+  expect(here.code).toBe('UNFINISHED_CHANGE')
+  expect(here.message).toContain(', and us-east-1 may be down')
+})
+
+test("a script's rotation that is refused calls no Region down after a pause, or beside a living run", async () => {
+  const paused = await rotatedWorld(LAYOUT)
+  await paused.change('rotate', { pauseBefore: EU })
+  const running = await worldWithKilledJob()
+  giveLeasesTo(running, identityOfParent())
+  for (const world of [paused, running])
+    expect((await errorOf(world.change('rotate'))).message).not.toContain('down')
+})
+
 test('a job fails until the lease has expired', async () => {
   const world = await worldWithKilledJob()
   using _ = onSameHost()

@@ -32,6 +32,7 @@ import { credentialsOf } from '../../family/secrets/credentials.js'
 import type { PublishedSecret } from '../../family/secrets/published-secret.js'
 import { asksForPassphrase, type FamilySettings } from '../../family/settings/settings.js'
 import { requireHsmsLeft } from '../../family/settings/skip.js'
+import { countsAsStopped } from '../../family/state/document.js'
 import { hasPasswordFor, isUnfinished } from '../../family/state/history.js'
 import { liveLease, pidOfOtherRun } from '../../family/state/lease.js'
 import type { StoredState } from '../../family/state/stored-state.js'
@@ -298,13 +299,16 @@ function requireNoOtherChange(draft: DraftPlan, { state }: Region): void {
   const mustFinish = isUnfinished(state.document) && rulesOf(kind).refusesUnfinished
   const states = draft.regions.map(({ region }) => region.state.document)
   const pid = pidOfOtherRun(states, family.clock.now())
+  // A job that is retried after a kill shows nothing but this error.
+  const stopped = draft.regions.filter(({ region }) => countsAsStopped(region.state.document))
+  const downtime = stopped.length > 0 ? `, and ${formatList(regionNames(stopped))} may be down` : ''
   if (lease && !request.isInteractive && !rulesOf(kind).isEmergency) {
     throw new LockstepError(
       'IN_USE',
       new Message(
         `${family.settings.name} is in use by ${lease.holder}`,
         pid === null &&
-          `If that run was killed, it blocks others until ${formatMinute(lease.until)}.`,
+          `If that run was killed, it blocks others until ${formatMinute(lease.until)}${downtime}.`,
       ),
       mustFinish ? familyNextStep(draft) : remedyForOtherRun(family.io, pid),
     )
@@ -313,7 +317,7 @@ function requireNoOtherChange(draft: DraftPlan, { state }: Region): void {
     const startOver = 'To start over with yet another password, you would have to add --take-over.'
     throw new LockstepError(
       'UNFINISHED_CHANGE',
-      new Message("the last password change isn't finished", pid === null && startOver),
+      new Message(`the last password change isn't finished${downtime}`, pid === null && startOver),
       familyNextStep(draft),
     )
   }
