@@ -17,14 +17,16 @@ export interface CancelMessages {
 
 /** The messages of the commands that change a family's passwords. */
 export const DEFAULT_CANCEL_MESSAGES: CancelMessages = {
-  canceling: ['Canceling. lockstep first tries to start any applications that it has stopped.'],
+  canceling: [
+    'Canceling. Where needed, lockstep first tries to restore a working password, and to start the applications again.',
+  ],
   // The run may have taken over from another run, so it can't claim that nothing has changed.
   canceled: [
     'Canceled before any password was set. To see the state of each Region:',
     new LockstepCommand('status'),
   ],
   exited: [
-    'Exited in the middle of a change, so applications may be stopped. To see how far it got:',
+    'Exited in the middle of a change, so HSMs may refuse the password in use, and applications may be stopped. To see how far it got:',
     new LockstepCommand('status'),
   ],
 }

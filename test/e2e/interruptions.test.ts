@@ -146,7 +146,7 @@ test.each([
   expect((await workspace.events()).filter(({ type }) => type === 'warning')).toEqual([])
 })
 
-test("a second Ctrl-C exits without waiting for the HSM's answer", async () => {
+test("a second Ctrl-C exits without waiting for the HSM's answer, and says what that skips", async () => {
   await using workspace = await Workspace.open('cloudhsm-cli')
   await workspace.fleet.fault('die-after')
   const { child, ended } = workspace.start(`${ROTATE} --json`)
@@ -158,8 +158,11 @@ test("a second Ctrl-C exits without waiting for the HSM's answer", async () => {
     child.on('exit', () => clearInterval(pressing))
   })
 
-  expect(await ended).toMatchObject({ exitCode: 4, stdout: '' })
+  const { exitCode, stdout, stderr } = await ended
+  expect({ exitCode, stdout }).toEqual({ exitCode: 4, stdout: '' })
   expect(await workspace.passwords()).toEqual(SOURCE_CHANGED)
+  expect(stderr).toMatch(/^Canceling.*password/m)
+  expect(stderr).toMatch(/^Exited.*password/m)
 })
 
 test("a rotation and its hook finish, and exit with 0, after the output's reader has left", async () => {
