@@ -2,6 +2,7 @@
 // oclif itself accepts flags only after the name.
 
 import type { Config } from '@oclif/core'
+import { LockstepError } from '../core/errors/errors.js'
 import { GLOBAL_FLAGS } from '../core/steps/global-flags.js'
 import { missingCommandError } from './views/errors.js'
 
@@ -24,7 +25,8 @@ interface TypedFlag {
  * Returns the command line with its early global flags moved behind the command's name. If such a
  * flag also comes after the name, only the later values remain, so that a printed step works under
  * an alias. The help, the version and `autocomplete` get none of the early flags.
- * @throws {LockstepError} `USAGE` if no word follows those flags, as in `--profile status`
+ * @throws {LockstepError} `USAGE` if no word follows those flags, as in `--profile status`, or if
+ *   they have two profiles
  */
 export function moveEarlyFlags(argv: readonly string[], config: Config): string[] {
   const rest = [...argv]
@@ -39,6 +41,13 @@ export function moveEarlyFlags(argv: readonly string[], config: Config): string[
   if (command?.pluginName !== config.name) return [...commandName, ...rest]
   const dropped = [...rest.map(flagNameOf), ...(IGNORED_FLAGS[command.id] ?? [])]
   const moved = earlyFlags.filter(({ name }) => !dropped.includes(name))
+  // `aws` would use the last one, while some of our commands would search both accounts.
+  if (moved.filter(({ name }) => name === '--profile').length > 1)
+    throw new LockstepError(
+      'USAGE',
+      '--profile comes twice before the command',
+      'Put your own --profile after the command, where it replaces that of an alias.',
+    )
   return [...commandName, ...moved.flatMap(({ words }) => words), ...rest]
 }
 

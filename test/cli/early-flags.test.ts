@@ -14,7 +14,7 @@ test.each([
   ['--file=a=b --json check payments', 'check --file=a=b --json payments'],
   ['--verbose rotate --role-name r start -y', 'rotate start --verbose --role-name r -y'],
   ['--transcript t users:list', 'users:list --transcript t'],
-  ['--profile a --profile b init x', 'init --profile a --profile b x'],
+  ['--file a --profile b init x', 'init --file a --profile b x'],
   ['--profile rotate status', 'status --profile rotate'],
 ])('the early flags of "%s" move behind the name', (line, expected) => {
   expect(moved(line)).toBe(expected)
@@ -44,6 +44,17 @@ test.each([
   'rotate',
 ])('"%s" stays as it is', (line) => {
   expect(moved(line)).toBe(line)
+})
+
+test.each([
+  '--profile a --profile b init x',
+  '--profile=a users --profile b set-password',
+])('"%s" is refused, since it would search both accounts', (line) => {
+  expect(() => moved(line)).toThrow('--profile comes twice')
+})
+
+test('after the command, --profile may be repeated, also under an alias', () => {
+  expect(moved('--profile a init x --profile b --profile c')).toBe('init x --profile b --profile c')
 })
 
 test.each([
