@@ -79,6 +79,8 @@ interface RegionListing {
   readonly clusters?: readonly Cluster[]
   readonly backups?: readonly Backup[]
   readonly error?: LockstepError
+  /** Whether the Region was searched without knowing that the account has enabled it. */
+  readonly isGuess?: boolean
 }
 
 /**
@@ -105,7 +107,10 @@ export async function discoverClusters(aws: Aws, search: SearchOptions): Promise
     searchAsIdentity(aws, identityScopes, search),
   )
   const listings = (await Promise.all(searches)).flat()
-  const failures = listings.flatMap(({ region, error }) => (error ? [{ region, error }] : []))
+  const backups = listings.flatMap(({ backups = [] }) => backups)
+  const failures = listings
+    .map((listing) => markIfSilentOptIn(listing, backups))
+    .flatMap(({ region, error }) => (error ? [{ region, error }] : []))
   for (const { error } of failures) if (error.code === 'INTERRUPTED') throw error
 
   // Two profiles of one account list the same clusters. Keep those of the profile named first.
@@ -113,7 +118,6 @@ export async function discoverClusters(aws: Aws, search: SearchOptions): Promise
   const clusters = distinctBy(listed, formatCluster).sort((a, b) =>
     formatCluster(a) < formatCluster(b) ? -1 : 1,
   )
-  const backups = listings.flatMap(({ backups = [] }) => backups)
   const groups = groupClones(clusters, backups)
   const successfulListings = listings.filter((listing) => listing.clusters !== undefined)
   const searched = [...new Set(successfulListings.map(({ region }) => region))].sort()
@@ -234,13 +238,17 @@ async function searchAsIdentity(
   return listings.flatMap((listing) => {
     if (namedRegions.includes(listing.region)) return listing
     if (isUnavailable(listing)) return []
-    return isGuessing ? markIfSilentOptIn(listing) : listing
+    return { ...listing, isGuess: isGuessing }
   })
 }
 
-/** Gives an opt-in Region that doesn't answer a `SilentOptInRegionError`. */
-function markIfSilentOptIn(listing: RegionListing): RegionListing {
-  const { region, clusters, error } = listing
+/**
+ * Gives an opt-in Region that doesn't answer a `SilentOptInRegionError`, unless it's known to be
+ * enabled. A backup that was copied from there shows that it is.
+ */
+function markIfSilentOptIn(listing: RegionListing, backups: readonly Backup[]): RegionListing {
+  const { region, clusters, error, isGuess } = listing
+  if (!isGuess || backups.some(({ sourceRegion }) => sourceRegion === region)) return listing
   if (clusters || error?.code !== 'AWS_UNREACHABLE' || !OPT_IN_REGIONS.includes(region))
     return listing
   const text = error.text.withDetails(

@@ -314,6 +314,18 @@ describe("an opt-in Region that doesn't answer", () => {
     expect(io.warnings.join()).not.toContain('ListRegions')
   })
 
+  test("stops the search if a clone's backup came from there, and only for that Region", async () => {
+    const { Backups = [] } = readFixture()['eu-west-1'] ?? {}
+    const copies = Backups.map((backup) => ({ ...backup, SourceRegion: 'me-central-1' }))
+    serveFixture(
+      undefined,
+      { ...SILENT, 'us-east-1': { Clusters: [] }, 'eu-west-1': { Backups: copies } },
+      UNLISTED,
+    )
+    const { remedy } = await errorOf(chooseClusters(selectorFor(B)))
+    expect(stepText(remedy)).toContain('add --skip me-central-1.')
+  })
+
   test.each([
     ['is the default Region', { AWS_REGION: 'me-south-1' }, {}],
     ['is named by --region', {}, { regions: [US.region, at('me-south-1').region] }],
