@@ -143,7 +143,7 @@ function arrange(
   )
   const mergesResumes = !isSubset && canResumeAll(candidates)
   const steps = sortByUrgency(shown).map((step) => (mergesResumes && asResumeOfAll(step)) || step)
-  return shareAlternatives(withoutRepeats(steps))
+  return shareAlternatives(withoutPartialRollbacks(withoutRepeats(steps)))
 }
 
 /**
@@ -175,6 +175,15 @@ function withoutRepeats(steps: readonly Step[]): Step[] {
   })
 }
 
+/** Drops the rollbacks if there are several resumes, since a rollback serves only one family. */
+function withoutPartialRollbacks(steps: readonly Step[]): Step[] {
+  const resumes = steps.filter((step) => lockstepCommandOf(step)?.name === 'rotate resume')
+  return steps.map((step) => {
+    const offersRollback = lockstepCommandOf(step.alternative)?.name === 'rotate rollback'
+    return offersRollback && resumes.length > 1 ? { ...step, alternative: undefined } : step
+  })
+}
+
 /**
  * Moves the first "Or:" of each kind of step below that kind's last command, and drops the others.
  * Between those commands, an "Or:" would seem to end the list.
@@ -199,6 +208,6 @@ function isForOutage(step: Step): boolean {
   return name === 'dr failover' || name === 'dr failback'
 }
 
-function lockstepCommandOf(step: Step | null): LockstepCommand | undefined {
+function lockstepCommandOf(step: Step | null | undefined): LockstepCommand | undefined {
   return step?.command instanceof LockstepCommand ? step.command : undefined
 }

@@ -118,7 +118,6 @@ describe.each(['status', 'check'] as const)('%s', (command) => {
     expect(commandsIn(await screenOf(...stopped, 'failed over'))).toEqual([
       'lockstep rotate resume b',
       'lockstep rotate resume a',
-      'lockstep rotate rollback b',
     ])
   })
 
@@ -133,8 +132,15 @@ describe.each(['status', 'check'] as const)('%s', (command) => {
     expect(commandsIn(await screenOf(paused, 'stopped by a hook', 'stopped by a hook'))).toEqual([
       'lockstep rotate resume c',
       'lockstep rotate resume b',
-      'lockstep rotate rollback c',
     ])
+  })
+
+  test('offers no rollback among resumes that are worded differently', async () => {
+    expect(
+      commandsIn(
+        await screenOf('stopped by a hook', 'stopped by a kill', 'failed over'),
+      ).toSorted(),
+    ).toEqual(['lockstep rotate resume a', 'lockstep rotate resume b --take-over'])
   })
 
   test('still resumes all beside a family that is healthy, overdue or refused', async () => {
