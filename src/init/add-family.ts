@@ -106,7 +106,7 @@ export async function addFamily(
   await check?.(settings)
   throwIfInterrupted(search.io.signal)
   await writeFileAtomically(path, text, isNewFile ? { mode: 0o644, exclusive: true } : {})
-  warnOfNarrowSearch(search, path)
+  warnOfNarrowSearch(search, path, isNewFile)
   return { path, isNewFile, name, clusters: [...chosen.clusters, ...chosen.cold] }
 }
 
@@ -114,12 +114,18 @@ export async function addFamily(
  * Warns after a single `--region`, which people add out of habit, as to every `aws` command. Several
  * values of `--cluster` turn the search off.
  */
-function warnOfNarrowSearch({ io, regions = [], refs }: ClusterSelector, path: string): void {
+function warnOfNarrowSearch(
+  { io, regions = [], refs }: ClusterSelector,
+  path: string,
+  isNewFile: boolean,
+): void {
   if (new Set(regions).size !== 1 || refs.length > 1) return
   const searched = new Set([...regions, ...refs.flatMap(({ region }) => region ?? [])])
+  // A file without a family isn't valid.
+  const toDelete = isNewFile ? path : `the family from ${path}`
   const message = new Message(
     `lockstep has searched only ${formatList([...searched])}, so rotations miss any clone elsewhere`,
-    `To search everywhere, delete the family from ${path}, and run init without --region.`,
+    `To search everywhere, delete ${toDelete}, and run init without --region.`,
   )
   io.report({ type: 'warning', message })
 }
@@ -175,7 +181,7 @@ function requireSameFamily(
   throw new LockstepError(
     'USAGE',
     `the family ${name} exists already, and doesn't match ${formatList(differing)}`,
-    `To change that family, edit ${file}, or delete the family there and run init again. To add another family, choose another name.`,
+    `To change that family, edit ${file}. To add another family, choose another name.`,
   )
 }
 

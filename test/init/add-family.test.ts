@@ -55,6 +55,16 @@ describe('init', () => {
     expect(io.warnings.map((text) => /searched only (.*), so/.exec(text)?.[1])).toEqual(searched)
   })
 
+  test('after a narrow search, it advises deleting the file only if that has no other family', async () => {
+    const search = { ...namedClusters(), regions: [at('us-east-1').region] }
+    await addFamily(search, { name: 'first', users: ['one'], file })
+    await addFamily(search, { name: 'second', users: ['two'], file })
+    expect(io.warnings).toEqual([
+      expect.stringContaining(`delete ${file},`),
+      expect.stringContaining(`delete the family from ${file},`),
+    ])
+  })
+
   test('an existing file keeps its text, and its defaults apply to the new family', async () => {
     await writeFile(file, FAMILIES + DEFAULTS)
     await addFamily(namedClusters(), { name: 'added', users: ['app'], file })
