@@ -118,7 +118,10 @@ export abstract class BaseCommand extends Command {
     this.format = this.#flags.format
     await this.#checkOutputFile(this.#flags)
     await this.logs.open(this.#flags)
-    this.io.expectOutput()
+    // `ssh -t` merges stderr into stdout, where "Working..." would spoil the document.
+    const { format = 'table', out } = this.#flags
+    const printsDocument = this.jsonEnabled() || (format !== 'table' && out === undefined)
+    if (!printsDocument) this.io.expectOutput()
     this.#removeSignalHandlers = handleSignals({
       io: this.io,
       controller: this.#abortController,

@@ -36,6 +36,18 @@ test.each([
   })
 })
 
+test.each([
+  ['status', 1],
+  ['status --json', 0],
+  ['check --format emf', 0],
+  ['check --format json --out check.json', 1],
+])('"%s" prepares "Working..." %d times, since ssh -t would merge it into a document', async (line, times) => {
+  await using workspace = await Workspace.open('cloudhsm-cli')
+  using expectOutput = jest.spyOn(TerminalIo.prototype, 'expectOutput')
+  await runOnFleet(workspace.host(), line)
+  expect(expectOutput).toHaveBeenCalledTimes(times)
+})
+
 test("a drill's notifications show its reason in their first line", async () => {
   await using workspace = await Workspace.open('cloudhsm-cli', NOTIFY)
   await runOnFleet(workspace.host(), `dr:failover --lost ${US} --reason drill-Q1`)
