@@ -21,7 +21,7 @@ import type { GivenCredential, UserPasswordSource } from '../../family/context/g
 import { requireAdminAllowed } from '../../family/logins/admin-login.js'
 import { adminScopeOf } from '../../family/logins/admin-scope.js'
 import { describeWaitForProcess } from '../../family/next-step/instructions.js'
-import { CONDITIONS } from '../../family/regions/condition.js'
+import { CONDITIONS, isStopped } from '../../family/regions/condition.js'
 import { type Region, type RegionsByName, readableRegions } from '../../family/regions/region.js'
 import {
   type ActiveClusterWithState,
@@ -32,7 +32,6 @@ import { credentialsOf } from '../../family/secrets/credentials.js'
 import type { PublishedSecret } from '../../family/secrets/published-secret.js'
 import { asksForPassphrase, type FamilySettings } from '../../family/settings/settings.js'
 import { requireHsmsLeft } from '../../family/settings/skip.js'
-import { countsAsStopped } from '../../family/state/document.js'
 import { hasPasswordFor, isUnfinished } from '../../family/state/history.js'
 import { liveLease, pidOfOtherRun } from '../../family/state/lease.js'
 import type { StoredState } from '../../family/state/stored-state.js'
@@ -300,7 +299,7 @@ function requireNoOtherChange(draft: DraftPlan, { state }: Region): void {
   const states = draft.regions.map(({ region }) => region.state.document)
   const pid = pidOfOtherRun(states, family.clock.now())
   // A job that is retried after a kill shows nothing but this error.
-  const stopped = draft.regions.filter(({ region }) => countsAsStopped(region.state.document))
+  const stopped = draft.regions.filter(isStopped)
   const downtime = stopped.length > 0 ? `, and ${formatList(regionNames(stopped))} may be down` : ''
   if (lease && !request.isInteractive && !rulesOf(kind).isEmergency) {
     throw new LockstepError(
