@@ -92,12 +92,11 @@ export class CmuServers {
   }
 
   /**
-   * Runs a command that asks no questions, on one target or on all.
+   * Runs a command that asks no questions, on one target.
    * @throws {HsmFailure} if the reply says that an HSM is busy or was lost
    */
-  async query(line: string, target?: Target): Promise<string> {
-    if (target === undefined) await this.selectAll()
-    const prompt = target === undefined ? 'global' : await this.select(target)
+  async query(line: string, target: Target): Promise<string> {
+    const prompt = await this.select(target)
     const text = await this.endCommand(await this.dialog.typeLine({ line }, [prompt, 'menu']))
     await this.#throwIfBusyOrLost(text, target)
     return text
@@ -123,20 +122,25 @@ export class CmuServers {
 
   /**
    * Throws an `HsmFailure` if `text` says that an HSM is busy or was lost. CMU's messages for that
-   * name no server, so the failure names `target`, or else the targets of the running command.
+   * name no server, so the failure names `target`.
    */
-  async #throwIfBusyOrLost(text: string, target?: Target): Promise<void> {
-    const suspects = target && [target]
+  async #throwIfBusyOrLost(text: string, target: Target): Promise<void> {
     const refusal = parseRefusal(text)
-    if (refusal?.reason === 'busy') throw this.dialog.failure('busy', refusal.text, suspects)
+    if (refusal?.reason === 'busy') throw this.dialog.failure('busy', refusal.text, [target])
     const line = findLostConnection(text)
-    if (line !== undefined) throw await this.dialog.explainFailure('disconnected', line, suspects)
+    if (line !== undefined) throw await this.dialog.explainFailure('disconnected', line, [target])
   }
 
-  /** Checks with `info server` that CMU is connected to the HSM that AWS lists at this address. */
+  /**
+   * Checks with `info server` that CMU is connected to the HSM that AWS lists at this address. That
+   * command works only in global mode, in which CMU starts.
+   */
   async #verifyIdentity(target: Target): Promise<void> {
     const { serverId, label } = this.nameOf(target)
-    const { hsmId, hostname } = parseInfoServer(await this.query(`info server ${serverId}`))
+    const line = `info server ${serverId}`
+    const text = await this.endCommand(await this.dialog.typeLine({ line }, ['global', 'menu']))
+    await this.#throwIfBusyOrLost(text, target)
+    const { hsmId, hostname } = parseInfoServer(text)
     if (hsmId !== target.id || hostname !== label) {
       const message = `CMU connected to ${hsmId} at ${hostname} instead.`
       throw this.dialog.failure('hsms-changed', message)
