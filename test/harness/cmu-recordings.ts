@@ -5,8 +5,8 @@ import { projectPath } from './project.js'
 /** One line that was typed at a prompt, and what CMU then printed up to its next prompt. */
 interface RecordedTurn {
   readonly prompt: string
-  /** Whether an HSM got a fault just before the line was typed. */
-  readonly hasFault: boolean
+  /** Whether the recording notes an event just before the line, such as an HSM's fault. */
+  readonly hasNote: boolean
   /** The line. It's empty for a password, which CMU doesn't echo. */
   readonly typed: string
   readonly reply: string
@@ -31,7 +31,8 @@ export const RECORDINGS = readdirSync(projectPath('fixtures/cmu'))
 /** The source of a regular expression for all prompts in the recordings. */
 export const RECORDED_PROMPT = String.raw`aws-cloudhsm>|server\d>|Do you want .*?\)\?|Retry/.*?\):|(?:Enter|Re-enter) [a-z ]+: `
 
-const FAULT_NOTE = /\[the HSM: [\w-]+\]/g
+/** The notes between a prompt and the typed line. The group is that prompt. */
+const EVENT_NOTES = new RegExp(String.raw`^(${RECORDED_PROMPT})(?:\[.*?\])+`, 'gm')
 const EXIT_NOTE = /^\[ended (\d+) after .*\]\n/m
 
 /** Reads a recording, such as `sync-user`. */
@@ -41,13 +42,13 @@ export function readRecording(name: string): CmuRecording {
   const shown = file.replace(EXIT_NOTE, '')
   const [banner = '', ...parts] = shown.split(new RegExp(`^(?=${RECORDED_PROMPT})`, 'm'))
   const turns = parts.map((part) => {
-    const [, prompt = '', line = '', reply = ''] =
-      new RegExp(`^(${RECORDED_PROMPT})(.*)\n([^]*)`).exec(part) ?? []
-    const typed = line.replace(FAULT_NOTE, '')
-    return { prompt, hasFault: typed !== line, typed, reply }
+    const withoutNotes = part.replace(EVENT_NOTES, '$1')
+    const [, prompt = '', typed = '', reply = ''] =
+      new RegExp(`^(${RECORDED_PROMPT})(.*)\n([^]*)`).exec(withoutNotes) ?? []
+    return { prompt, hasNote: withoutNotes !== part, typed, reply }
   })
   return {
-    text: shown.replace(FAULT_NOTE, ''),
+    text: shown.replace(EVENT_NOTES, '$1'),
     banner,
     // Nothing was typed at the last prompt of a CMU that was still running.
     turns: exitCode === undefined ? turns.slice(0, -1) : turns,

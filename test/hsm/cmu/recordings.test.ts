@@ -1,4 +1,5 @@
 // Gives the driver's parsers what AWS's real CMU has printed.
+import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { parseListUsers } from '../../../src/hsm/cmu/list-users.js'
 import {
@@ -14,8 +15,9 @@ import {
   parseBanner,
   parseInfoServer,
 } from '../../../src/hsm/cmu/screens.js'
-import { parseMValue, parseTokenValidity } from '../../../src/hsm/cmu/tokens.js'
+import { parseMValue, parseTokenValidity, readCmuMfaToken } from '../../../src/hsm/cmu/tokens.js'
 import { RECORDINGS, readRecording } from '../../harness/cmu-recordings.js'
+import { projectPath } from '../../harness/project.js'
 
 const FIRST = { serverId: 0, label: '10.0.0.11' }
 const SECOND = { serverId: 1, label: '10.0.0.10' }
@@ -25,11 +27,16 @@ const PARSERS = {
   changePswd: (text) => parseResult(text, 'changePswd', FIRST),
   createUser: (text) => parseResult(text, 'createUser', FIRST),
   getToken: (text) => parseResult(text, 'getToken', FIRST),
+  approveToken: (text) => parseResult(text, 'approveToken', FIRST),
+  logout: (text) => parseResult(text, 'logoutHSM', FIRST),
   login: (text) => parseLogin(text, FIRST, true),
   quorum: (text) => parseMValue(text, 3),
   users: (text) => parseListUsers(text, SECOND)?.map(({ type, name }) => `${type}:${name}`),
   info: parseInfoServer,
   tokens: (text) => parseTokenValidity(text, 'admin', 3),
+  "alice's tokens": (text) => parseTokenValidity(text, 'alice', 3),
+  'users with MFA': (text) =>
+    parseListUsers(text, SECOND)?.flatMap(({ name, mfa }) => (mfa ? name : [])),
   refusal: (text) => parseRefusal(text)?.reason,
   loss: findLostConnection,
   quit: (text) => DISCONNECTING.test(text),
@@ -75,6 +82,36 @@ test.each<[string, string, number, keyof typeof PARSERS, unknown]>([
   ['server-mode', 'getMValue', 2, 'loss', 'getMValue failed: ssl read failed'],
   ['server-mode', 'logoutHSM', 0, 'loss', undefined],
   ['sync-user', 'quit', 0, 'quit', true],
+  ['refused-page-and-logout', 'logoutHSM', 0, 'logout', result('failed')],
+  ['refused-page-and-logout', 'logoutHSM', 0, 'loss', undefined],
+  ['refused-page-and-logout', 'logoutHSM', 1, 'logout', result('done')],
+  ['mfa-server-mode', 'logoutHSM', 0, 'logout', result('done')],
+  ['mfa-server-mode', 'listUsers', 0, 'users with MFA', ['admin']],
+  ['mfa-server-mode', 'loginHSM', 0, 'login', refusal('login-refused')],
+  ['mfa-server-mode', 'loginHSM', 2, 'login', result('done')],
+  ['mfa-global-mode', 'loginHSM', 0, 'login', refusal('login-refused')],
+  ['mfa-global-mode', 'loginHSM', 3, 'login', result('done')],
+  ['quorum-global-mode', 'getMValue', 0, 'quorum', 2],
+  ['quorum-global-mode', 'changePswd', 0, 'changePswd', refusal('quorum')],
+  ['quorum-global-mode', 'getToken', 0, 'getToken', result('done')],
+  ['quorum-global-mode', 'getToken', 1, 'getToken', result('failed')],
+  ['quorum-global-mode', 'approveToken', 0, 'approveToken', refusal('quorum')],
+  ['quorum-global-mode', 'approveToken', 1, 'approveToken', result('done')],
+  ['quorum-global-mode', 'approveToken', 2, 'approveToken', result('failed')],
+  ['quorum-global-mode', 'listTokens', 0, "alice's tokens", 599],
+  ['quorum-global-mode', 'changePswd', 1, 'changePswd', result('done')],
+  ['quorum-server-mode', 'getMValue', 0, 'quorum', 2],
+  ['quorum-server-mode', 'changePswd', 0, 'changePswd', refusal('quorum')],
+  ['quorum-server-mode', 'getToken', 0, 'getToken', result('done')],
+  ['quorum-server-mode', 'getToken', 1, 'getToken', result('failed')],
+  ['quorum-server-mode', 'approveToken', 0, 'approveToken', refusal('quorum')],
+  ['quorum-server-mode', 'approveToken', 1, 'approveToken', result('done')],
+  ['quorum-server-mode', 'listTokens', 0, "alice's tokens", null],
+  ['quorum-server-mode', 'listTokens', 1, "alice's tokens", 599],
+  ['quorum-server-mode', 'listTokens', 1, 'tokens', null],
+  ['quorum-server-mode', 'changePswd', 1, 'changePswd', result('done')],
+  ['quorum-expired-token', 'listTokens', 0, "alice's tokens", 0],
+  ['quorum-expired-token', 'approveToken', 0, 'approveToken', result('failed')],
 ])('in %s, the reply to "%s" (%d) is read by the parser for %s', (name, command, index, parser, expected) => {
   expect(PARSERS[parser](lastReplyTo(name, command, index))).toEqual(expected)
 })
@@ -89,6 +126,13 @@ test.each([
   ['start-second-refuses', '127.0.0.3', false],
 ])('the banner of %s shows the unconnected server %s, and limited mode as %s', (name, connecting, limited) => {
   expect(parseBanner(readRecording(name).banner)).toEqual({ connecting, limited })
+})
+
+test("the file of loginHSM -2fa yields its HSM's digest", () => {
+  const { digests } = readCmuMfaToken(readFileSync(projectPath('fixtures/cmu/mfa-file.json')))
+  expect(digests.map((digest) => Buffer.from(digest).toString('base64'))).toEqual([
+    'h5CUGDWKeYXsSDuLxMx7Ks7e/Y0oFtIMYKvS2jegkv8=',
+  ])
 })
 
 test('each recorded prompt is known', () => {
@@ -116,7 +160,7 @@ function lastReplyTo(name: string, command: string, index: number): string {
   const start = turns.filter(({ typed }) => typed.startsWith(command))[index]
   if (start === undefined) throw new Error(`${name} lacks that command`)
   let last = turns.indexOf(start)
-  while (/password|continue/.test(turns[last + 1]?.prompt ?? '')) last += 1
+  while (/password|filename|continue/.test(turns[last + 1]?.prompt ?? '')) last += 1
   return turns[last]?.reply ?? ''
 }
 
