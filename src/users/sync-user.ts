@@ -2,15 +2,16 @@
 
 import { LockstepError, Message } from '../core/errors/errors.js'
 import { requireActive } from '../core/model/cluster-health.js'
-import type { HsmUser, HsmUserRef } from '../core/model/hsm-user.js'
+import { findUser, type HsmUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import { Skip } from '../core/model/skip.js'
+import { formatList } from '../core/text/format.js'
 import { setPasswordStep, verifyStep } from '../family/next-step/user-steps.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { type HsmSession, readListings, type UserListing } from '../hsm/api/hsm-client.js'
 import type { SessionPool } from '../hsm/api/session-pool.js'
 import { formatTarget, type Target } from '../hsm/api/target.js'
 import { planDestination, type SyncDestination } from '../hsm/users/copy-rules.js'
-import { lacksUser } from '../hsm/users/listed-users.js'
+import { lacksUser, targetIdsOf } from '../hsm/users/listed-users.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,
@@ -75,16 +76,15 @@ async function planUserSync(
 
   const session = await sessions.get('admin', targets)
   const listings = await readListings(session, targets)
-  const { from, row } = findSyncSource(
-    listings.filter(({ target }) => sources.includes(target)),
-    request.user,
-  )
+  const sourceListings = listings.filter(({ target }) => sources.includes(target))
+  const { from, row } = findSyncSource(sourceListings, request.user)
   admins.requireOrdinaryUser(row, listings)
   const to = listings
     .filter(({ target }) => target !== from && destinations.includes(target))
     .map((listing) => planDestination(clones.utility, listing, row))
   await requireUnmanaged(clones, row, to, from)
   requireSomethingToCopy(clones, request, row, to, listings)
+  requireOneSourceForOverwrite(clones, row, to, sourceListings)
 
   const involvedTargets = [from, ...writtenTargets({ to })]
   const notes = await admins.requireCanChangeUsers(
@@ -148,6 +148,30 @@ function requireSomethingToCopy(
       [kept, ...others],
       'Replace the password there with one that you type',
     ),
+  )
+}
+
+/**
+ * Throws `USAGE` if the sync would overwrite a password, and several HSMs of `--from` have the user.
+ * No listing shows which of them has the right password, so the person must choose.
+ */
+function requireOneSourceForOverwrite(
+  clones: ClonesContext,
+  user: HsmUserRef,
+  to: readonly SyncDestination[],
+  sourceListings: readonly UserListing[],
+): void {
+  // With CloudHSM CLI, the action `overwrite` only completes a cluster in which some HSMs lack the user.
+  if (!capabilitiesOf(clones.utility).copyReplacesPassword) return
+  const candidates = sourceListings.filter(({ users }) => findUser(users, user))
+  if (candidates.length === 1 || !to.some(({ action }) => action === 'overwrite')) return
+  throw new LockstepError(
+    'USAGE',
+    new Message(
+      '--from must name one HSM, since this would overwrite a password',
+      `${formatList(targetIdsOf(candidates))} have ${user.name}, and lockstep can't see which of them has the right password.`,
+    ),
+    verifyStep(clones, user, 'See which HSMs accept the right password'),
   )
 }
 

@@ -16,7 +16,7 @@ import { syncUser } from '../../src/users/sync-user.js'
 import { verifyUser } from '../../src/users/verify-user.js'
 import { projectPath } from '../harness/project.js'
 import { change } from '../world/changes.js'
-import { ADMIN_SECRET, EU, FIRST_PASSWORD, STATE, US, USER } from '../world/layout.js'
+import { ADMIN_SECRET, EU, FIRST_HSM, FIRST_PASSWORD, STATE, US, USER } from '../world/layout.js'
 import { asFamilies, failBackOne, failOverOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
 
@@ -53,7 +53,8 @@ const COMMANDS: Record<string, (family: FamilyContext, world: World) => Promise<
   'users list': async (family) => listUsers(await openClones(family)),
   'users verify': async (family, world) =>
     verifyUser(await openClones(family), { user, password: world.sourceOf(FIRST_PASSWORD) }),
-  'users sync': async (family) => syncUser(await openClones(family), { user, from: US, confirm }),
+  'users sync': async (family) =>
+    syncUser(await openClones(family), { user, from: FIRST_HSM, confirm }),
   'users set-password': async (family, world) =>
     setPassword(await openClones(family), {
       user,

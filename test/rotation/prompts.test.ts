@@ -16,6 +16,7 @@ import {
   ADMIN_STATE,
   B,
   EU,
+  FIRST_HSM,
   FIRST_PASSWORD,
   INACTIVE,
   type Layout,
@@ -243,7 +244,7 @@ function changeAtPrompt(
 async function syncUnmanagedUser(family: FamilyContext, confirm = async () => true) {
   return syncUser(await openClones(family), {
     user: { type: 'CU', name: 'unmanaged' },
-    from: US,
+    from: FIRST_HSM,
     ...TYPED_FOR_CLONE,
     confirm,
   })

@@ -20,6 +20,7 @@ import {
   ADMIN_PASSWORD,
   AP,
   EU,
+  FIRST_HSM,
   FIRST_PASSWORD,
   SECOND_ADMIN,
   US,
@@ -125,11 +126,14 @@ class Person {
     const user = BATCH_USER.name
     const verify = new LockstepCommand('users verify', { user })
     const list = new LockstepCommand('users list')
+    // With CMU, a sync that would overwrite a password usually needs one HSM as its source.
+    const isCmu = this.#world.hsms.fleet.clusters[0]?.hsmType === 'hsm1.medium'
+    const from = isCmu ? this.random.pick([US, FIRST_HSM]) : US
     const first = this.random.pick([
       list,
       list,
       new LockstepCommand('users set-password', { user }),
-      new LockstepCommand('users sync', { user, from: US }),
+      new LockstepCommand('users sync', { user, from }),
       verify,
     ])
     if (!(await this.#runAndFollow(first, false))) return

@@ -111,7 +111,11 @@ test('after a refused write, the step names the cause, and the same command for 
   world.hsms.setPassword(BATCH.name, OTHER_PASSWORD, US)
   const { next } = await world.run(async (family) => {
     family.io.rerun = () => again({ to: [EU, AP, US] })
-    return syncUser(await openClones(family), { user: BATCH, from: US, confirm: async () => true })
+    return syncUser(await openClones(family), {
+      user: BATCH,
+      from: US_1,
+      confirm: async () => true,
+    })
   })
   expect(stepText(next)).toContain('Stop whatever logs in as app_batch')
   expect(commandsIn(next)).toEqual([`lockstep again --to ${EU_1} --to ${AP_1}`])

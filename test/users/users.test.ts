@@ -11,11 +11,13 @@ import { errorOf } from '../assertions/errors.js'
 import { commandsIn, expectScreen } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
 import {
+  A,
   ADMIN,
   ADMIN_PASSWORD,
   AP,
   B,
   EU,
+  FIRST_HSM,
   FIRST_PASSWORD,
   INACTIVE,
   type Layout,
@@ -26,6 +28,7 @@ import {
 import { World } from '../world/world.js'
 
 const BATCH = 'app_batch'
+const SECOND_HSM = 'hsm-aaaaaaaaaab'
 const BY_HAND = new Secret('changed-by-hand')
 const FAMILY_USER = { type: 'CU', name: USER } as const
 
@@ -92,11 +95,11 @@ describe('users sync', () => {
   test('user replicate creates a missing user, and never passes for changing an existing one', async () => {
     const world = newWorld({ utility: 'cloudhsm-cli' })
     world.hsms.deleteUser(BATCH, EU)
-    expect(await refusalCodeOf(world, { to: [EU, AP] })).toBe('USER_NOT_ROTATABLE')
-    await sync(world)
+    expect(await refusalCodeOf(world, { from: US, to: [EU, AP] })).toBe('USER_NOT_ROTATABLE')
+    await sync(world, { from: US })
     expect(world.hsms.accept(BATCH, BY_HAND, EU)).toBe(true)
     expect(world.hsms.accept(BATCH, FIRST_PASSWORD, AP)).toBe(true)
-    expect(await refusalCodeOf(world)).toBe('USER_NOT_ROTATABLE')
+    expect(await refusalCodeOf(world, { from: US })).toBe('USER_NOT_ROTATABLE')
   })
 
   test('a sync needs no answer from STS', async () => {
@@ -104,7 +107,11 @@ describe('users sync', () => {
     const { plan } = await world.run(async (family) => {
       family.aws.fetchCallerArn = () => Promise.reject(new Error('no route'))
       const user = { type: 'CU', name: BATCH } as const
-      return syncUser(await openClones(family), { user, from: US, confirm: async () => true })
+      return syncUser(await openClones(family), {
+        user,
+        from: FIRST_HSM,
+        confirm: async () => true,
+      })
     })
     expect(plan.account).toBeNull()
     expect(world.hsms.accept(BATCH, BY_HAND)).toBe(true)
@@ -225,6 +232,48 @@ describe('users sync', () => {
   })
 })
 
+describe('users sync from a place with several HSMs', () => {
+  test.each<Partial<UserSyncRequest>>([
+    { from: US },
+    { from: A, to: [EU] },
+    { from: US, to: [SECOND_HSM] },
+    { from: US, user: 4 },
+    { from: US, dryRun: true },
+  ])('%j is refused before any login, since it would overwrite a password', async (request) => {
+    const world = newWorld()
+    world.hsms.setPassword(BATCH, new Secret('TEST-stale-1'), FIRST_HSM)
+    const error = await errorOf(sync(world, request))
+    expect(error.code).toBe('USAGE')
+    expect(error.message).toContain(`${FIRST_HSM} and ${SECOND_HSM}`)
+    expect(commandsIn(error.remedy)).toEqual(['lockstep users verify payments --user app_batch'])
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
+    expect(world.hsms.accept(BATCH, BY_HAND, SECOND_HSM)).toBe(true)
+  })
+
+  test('a Region is a valid source if the sync only creates the user', async () => {
+    const world = newWorld()
+    world.hsms.deleteUser(BATCH, EU)
+    await sync(world, { from: US, to: [EU] })
+    expect(world.hsms.accept(BATCH, BY_HAND, EU)).toBe(true)
+  })
+
+  test('a Region is a valid source of an overwrite if only one of its HSMs has the user', async () => {
+    const world = newWorld()
+    world.hsms.deleteUser(BATCH, FIRST_HSM)
+    await sync(world, { from: US })
+    expect(world.hsms.accept(BATCH, BY_HAND)).toBe(true)
+  })
+
+  test('with CloudHSM CLI, a Region of two clusters completes a cluster in which one HSM lacks the user', async () => {
+    const clusters = [US, US, EU].map((region) => ({ region, hsms: 2 }))
+    const world = newWorld({ utility: 'cloudhsm-cli', clusters })
+    const lacking = world.hsms.in(EU)[0]?.hsmId
+    world.hsms.deleteUser(BATCH, lacking)
+    await sync(world, { from: US })
+    expect(world.hsms.accept(BATCH, BY_HAND, lacking)).toBe(true)
+  })
+})
+
 describe("users sync of a family's user", () => {
   test.each([
     [EU, US],
@@ -245,7 +294,7 @@ describe("users sync of a family's user", () => {
     await world.change('rotate')
     expect(world.published(US)[0]?.user.name).toBe(INACTIVE)
     world.hsms.deleteUser(USER, EU)
-    expect(await refusalCodeOf(world, { user: FAMILY_USER })).toBe('USER_NOT_ROTATABLE')
+    expect(await refusalCodeOf(world, { user: FAMILY_USER, from: US })).toBe('USER_NOT_ROTATABLE')
   })
 
   test('before the first rotation, a user that a secret has can be created but not overwritten', async () => {
@@ -310,7 +359,7 @@ function list(world: World, skip: string[] = []) {
 function sync(world: World, request: Partial<UserSyncRequest> = {}) {
   const defaults = {
     user: { type: 'CU', name: BATCH },
-    from: US,
+    from: FIRST_HSM,
     confirm: async () => true,
   } as const
   return world.run(async (family) =>

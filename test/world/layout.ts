@@ -84,6 +84,9 @@ export const ADMIN_SECRET = 'hsm-admin/payments'
 /** The name of the secret that holds the admins' state, in a layout with `secondAdmin`. */
 export const ADMIN_STATE = 'lockstep-admins/payments'
 
+/** The ID of the first cluster's first HSM. */
+export const FIRST_HSM = 'hsm-aaaaaaaaaaa'
+
 const CLUSTER_AGE_SECONDS = 2 * 86_400
 
 const DEFAULT_CLUSTERS: NonNullable<Layout['clusters']> = [

@@ -22,6 +22,7 @@ import {
   B,
   C,
   EU,
+  FIRST_HSM,
   FIRST_PASSWORD,
   type Layout,
   SECOND_ADMIN,
@@ -370,7 +371,7 @@ describe('after the admins were rotated', () => {
       return world.run(async (family) =>
         syncUser(await openClones(family), {
           user: { type, name },
-          from: US,
+          from: FIRST_HSM,
           confirm: async () => true,
         }),
       )
