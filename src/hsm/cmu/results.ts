@@ -22,6 +22,11 @@ const REASONS: readonly (readonly [RegExp, RefusalReason])[] = [
 ]
 const FAILURE = /\bfailed\b|HSM Error|\bError:|doesn't exist|already (?:created|exists)/i
 const CONNECTION_LOST = /connection|communication|disconnect|\blost\b|ssl (?:read|write) failed/i
+/**
+ * What CMU prints if it can't get an HSM's users. It may still go on to print a table with a
+ * matching total, which lacks some or all of them.
+ */
+const LISTING_FAILED = /listUser failed/
 /** Words that mean that the HSM may still be working on the command. */
 const UNFINISHED = /time.?out|timed out|in progress/i
 /**
@@ -42,11 +47,15 @@ export function parseRefusal(text: string): (UtilityResult & { kind: 'refused' }
   return busy === undefined ? null : { kind: 'refused', reason: 'busy', text: busy }
 }
 
-/** Returns the line that reports a lost connection, if any. */
+/**
+ * Returns the line that reports a lost connection, if any. A failed `listUsers` counts as one,
+ * whatever its reason, since that command is how a session tests whether an HSM still answers.
+ */
 export function findLostConnection(text: string): string | undefined {
-  return FAILURE.test(text)
-    ? withoutAnnouncement(text).find((line) => CONNECTION_LOST.test(line))
-    : undefined
+  if (!FAILURE.test(text)) return undefined
+  return withoutAnnouncement(text).find(
+    (line) => CONNECTION_LOST.test(line) || LISTING_FAILED.test(line),
+  )
 }
 
 /**
