@@ -90,6 +90,16 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(await changed()).toEqual(idsOf(b))
   })
 
+  test('an admin whose type is PCO can log in, and can get a new password', async () => {
+    const admin = { type: 'PCO', name: 'first' } as const
+    const users = [{ ...admin, password: OLD.reveal() }]
+    const { a, open, changed } = await startFleet(utility, { users })
+    const session = await open([a])
+    expect(await session.login(a, admin, OLD, SEND)).toEqual(DONE)
+    await session.setPassword(a, admin, NEW, SEND)
+    expect(await changed('PCO:first')).toEqual(idsOf(a))
+  })
+
   test('with MFA, beforeSend follows the signature', async () => {
     const alice = { type: 'CO', name: 'alice' } as const
     const users = [{ ...alice, password: OLD.reveal(), mfaKey: publicKey }]
@@ -407,15 +417,6 @@ describe('cmu', () => {
     await sim.fault('refuse', '--operation', 'quorum')
     expect(await session.readQuorum(a)).toEqual({ change: 0, replicate: 0 })
     expect(await session.login(a, APP, OLD, SEND)).toEqual(DONE)
-  })
-
-  test("an admin whose type is PCO goes by CO, since CMU's commands reject PCO", async () => {
-    const { a, open, changed } = await startFleet('cmu')
-    const session = await open([a])
-    const admin = { ...ADMIN, type: 'PCO' } as const
-    expect(await session.login(a, admin, ADMIN_PASSWORD, SEND)).toEqual(DONE)
-    await session.setPassword(a, admin, NEW, SEND)
-    expect(await changed('CO:admin')).toEqual(idsOf(a))
   })
 
   test("an admin's name can't add words to getToken, nor an approver's lines to the approval file", async () => {

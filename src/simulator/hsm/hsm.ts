@@ -81,7 +81,7 @@ export class SimulatedHsm {
     return [...this.#users.values()].sort((a, b) => a.id - b.id)
   }
 
-  /** Returns the user with this type and name. The name's case is ignored. */
+  /** Returns the user with this type and name. The name's case is ignored, and CO finds a PCO. */
   find(user: UserName): User | undefined {
     return this.#users.get(userMapKey(user))
   }

@@ -55,7 +55,7 @@ export function approveToken(
   if (!token) return refused(STATUS.noToken)
   const digest = hash('sha256', bytes, 'buffer')
   for (const { type, name, signature } of approvals) {
-    const approver = hsm.find({ type, name }) ?? hsm.find({ type: 'PCO', name })
+    const approver = hsm.find({ type, name })
     if (
       !isAdmin(approver) ||
       !approver.mofnPubKey ||

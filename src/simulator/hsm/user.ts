@@ -42,9 +42,12 @@ export interface Session {
   challenge: Buffer | null
 }
 
-/** Returns `TYPE:name` for use in maps. Types are case sensitive, and names aren't. */
+/**
+ * Returns `TYPE:name` for use in maps. Types are case sensitive, and names aren't. Assumed: an HSM
+ * knows a PCO as CO, since CMU rejects the type PCO in a command.
+ */
 export function userMapKey({ type, name }: UserName): string {
-  return `${type}:${name.toLowerCase()}`
+  return `${type === 'PCO' ? 'CO' : type}:${name.toLowerCase()}`
 }
 
 /** Tells whether there is a user, and it may manage others. */

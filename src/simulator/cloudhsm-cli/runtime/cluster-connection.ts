@@ -10,7 +10,7 @@ import { CONNECTION_LOST, checkNotBusy, commonRefusal, refusalsIn } from './repl
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 /** The user types that each role can mean, the usual one first. */
-export const ROLE_TYPES = { admin: ['CO', 'PCO', 'PRECO'], 'crypto-user': ['CU'] } as const
+export const ROLE_TYPES = { admin: ['CO', 'PRECO'], 'crypto-user': ['CU'] } as const
 
 /** A value of `--role`. */
 export type Role = keyof typeof ROLE_TYPES
