@@ -388,6 +388,27 @@ describe('cmu', () => {
       expect(await admin.setPassword(target, APP, NEW, SEND)).toEqual(DONE)
   })
 
+  test.each([1, 2])('in a session with %i HSMs, a refused logout is repeated', async (count) => {
+    const { sim, a, b, open, openAsAdmin } = await startFleet('cmu')
+    const session = await open([a, b].slice(0, count))
+    await session.login(a, APP, OLD, SEND)
+    await sim.fault('refuse', '--operation', 'logout', '--nth', '1')
+    await session.logout()
+    expect(await (await openAsAdmin(a)).setPassword(a, APP, NEW, SEND)).toEqual(DONE)
+  })
+
+  test.each([
+    ['a logout that succeeds is sent once', OLD, 1],
+    ['after a failed login, the logout is refused twice', NEW, 2],
+  ])('%s, and the session goes on', async (_, password, count) => {
+    const { sim, a, open } = await startFleet('cmu')
+    const session = await open([a])
+    await session.login(a, APP, password, SEND)
+    await session.logout()
+    expect(await operationsOf(sim, a)).toHaveProperty('logout', count)
+    expect(await session.login(a, APP, OLD, SEND)).toEqual(DONE)
+  })
+
   test.each([
     ['one HSM, which has menus', 1],
     ['two HSMs', 2],

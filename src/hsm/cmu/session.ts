@@ -110,12 +110,23 @@ export class CmuSession implements UtilitySession {
 
   /** Sends `logoutHSM` to each HSM that was sent a login, and stops if one is lost. */
   async logout(): Promise<void> {
-    const { dialog, servers } = this
+    const { dialog } = this
     const logouts = [...this.#loginTargets.values()].map((target) =>
-      dialog.runExclusive([target], () => dialog.retry(() => servers.query('logoutHSM', target))),
+      dialog.runExclusive([target], () => dialog.retry(() => this.#logOutOf(target))),
     )
     this.#loginTargets.clear()
     await Promise.all(logouts)
+  }
+
+  /**
+   * Sends `logoutHSM` to one HSM, and once more if the HSM refuses it. A login that stayed would
+   * block a change of its user's password, and fail the session's next login. A second refusal is no
+   * error, because an HSM may refuse every logout after a login that has failed.
+   */
+  async #logOutOf(target: Target): Promise<void> {
+    const reply = await this.servers.query('logoutHSM', target)
+    if (this.#parseResult(reply, 'logoutHSM', target).kind !== 'done')
+      await this.servers.query('logoutHSM', target)
   }
 
   /** Sends `changePswd` to one HSM. */
