@@ -277,8 +277,8 @@ function describeOverwrite({ password, hooks }: PlanSummary): string {
       ? 'If a Region has any password other than the current one, this overwrites it.'
       : 'If someone has changed the password by hand, this overwrites it.'
   const downtime = hooks.includes('after-change')
-    ? "If a login fails, this restarts that Region's applications."
-    : 'If a login fails, expect downtime in that Region.'
+    ? "If a login fails, this may restart that Region's applications."
+    : 'If a login fails, that Region may have downtime.'
   return `${overwrite} ${downtime}`
 }
 
