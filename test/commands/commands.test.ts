@@ -85,7 +85,7 @@ describe('a change', () => {
     const { exitCode, stdout, stderr } = await run('rotate:start --skip eu-west-1 payments -y')
     expect(exitCode).toBe(6)
     expect(stderr).toMatch(/^\S+Z \S+ \(us-east-1\): user change-password, login verified$/m)
-    expect(stdout).toMatch(/^! Rotated .* on 1 cluster, but not everywhere/)
+    expect(stdout).toMatch(/^! Rotated the password of app_crypto, but not everywhere/)
   })
 
   test.each(['--events', '--transcript'])('an unwritable %s file prevents it', async (flag) => {

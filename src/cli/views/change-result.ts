@@ -183,7 +183,9 @@ function verdictOnChange(result: CommandResult | ChangeResult): Verdict {
   const { plan } = result
   const isRehearsal = plan.restartsAll && kindOf(plan) === 'repair'
   const verb = isRehearsal ? 'Rehearsed the hooks, and verified' : VERBS[kindOf(plan)]
-  const verified = verifiedTargets(result)
+  // A cluster doesn't count as verified if one of its HSMs was skipped, so a partial change's number
+  // could be too low.
+  const verified = outcome === 'partial' ? [] : verifiedTargets(result)
   const where = verified.length > 0 ? ` on ${formatTargetCount(verified)}` : ''
   const text = `${verb} the password of ${summarizeUsers(plan.users)}${where}`
   // Without their keys, applications can't work, even though the login succeeded.

@@ -28,7 +28,7 @@ import { errorOf } from '../../assertions/errors.js'
 import { expectScreen, textOf } from '../../assertions/screens.js'
 import { projectPath } from '../../harness/project.js'
 import { skipping } from '../../harness/skip.js'
-import { AP, B, EU, FIRST_PASSWORD, INACTIVE, US, USER } from '../../world/layout.js'
+import { AP, B, EU, FIRST_HSM, FIRST_PASSWORD, INACTIVE, US, USER } from '../../world/layout.js'
 import { failBackOne, failOverOne } from '../../world/recovery.js'
 import { rotatedWorld, World } from '../../world/world.js'
 
@@ -98,6 +98,16 @@ describe('screens', () => {
     await world.change('rotate')
     const screen = textOf(renderResults([await world.change(name)], changeView()))
     expect(screen.includes('Scheduled rotations wait')).toBe(isSaid)
+  })
+
+  test.each([
+    [[], 'Rotated the password of app_crypto on 4 HSMs'],
+    [[FIRST_HSM], 'Rotated the password of app_crypto, but not everywhere'],
+  ])('a rotation that skips %j has the verdict %j', async (skipped, verdict) => {
+    const result = await new World({ utility: 'cmu' }).change('rotate', {
+      skip: skipping(...skipped),
+    })
+    expect(changeView().verdict([result], 1).text).toBe(verdict)
   })
 
   test("a plan with blockers names each Region's", async () => {
