@@ -348,7 +348,7 @@ test('a write counts as disconnected if SIGTERM ends CMU before the reply', asyn
   expect(await fleet.changed()).toEqual(idsOf(fleet.a))
 })
 
-test("a session doesn't wait for CMU's sleep after quit", async () => {
+test("a session doesn't wait for CMU's sleep after quit, and its transcript says who ended it", async () => {
   const { a, utilityPath } = await startFleet('cmu')
   const transcript = new Transcript()
   const path = await script(`'${utilityPath}' "$@"; touch "$0.awoke"`)
@@ -360,6 +360,13 @@ test("a session doesn't wait for CMU's sleep after quit", async () => {
   jest.advanceTimersByTime(200)
   await closed
   expect(existsSync(`${path}.awoke`)).toBe(false)
+  expect(transcript.format('test')).toMatch(/\n# ended by lockstep\n$/)
+})
+
+test('a transcript gives the exit code of a utility that something else has killed', async () => {
+  const transcript = new Transcript()
+  await errorOf(openWith('cmu', await script('kill -KILL $$'), { transcript }))
+  expect(transcript.format('test')).toMatch(/\n# exit code 137\n$/)
 })
 
 test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by itself', async () => {

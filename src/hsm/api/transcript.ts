@@ -3,7 +3,7 @@ import { VERSION } from '../../core/version.js'
 import type { TerminalDriver } from '../pty/terminal-driver.js'
 
 /** A program that is running or has ended. */
-type RecordedProgram = Pick<TerminalDriver<string>, 'exitCode' | 'history' | 'turns'>
+type RecordedProgram = Pick<TerminalDriver<string>, 'exitCode' | 'wasKilled' | 'history' | 'turns'>
 
 /**
  * A record of the dialogs with AWS's utilities, for a bug report (`--transcript`). Passwords are
@@ -31,10 +31,14 @@ export class Transcript {
       `# lockstep ${VERSION}, Node ${process.version}, ${process.platform} ${process.arch}`,
       "# Passwords are hidden. Names, addresses and IDs aren't, so read this before you share it.",
     ]
-    for (const { heading, program } of this.runs) {
-      const end = program.exitCode === null ? '# still running' : `# exit code ${program.exitCode}`
-      lines.push('', heading, program.history().replaceAll('\t', '  '), end)
-    }
+    for (const { heading, program } of this.runs)
+      lines.push('', heading, program.history().replaceAll('\t', '  '), describeEnd(program))
     return printableLines(`${lines.join('\n')}\n`)
   }
+}
+
+/** Returns a dialog's last line. lockstep kills even a healthy CMU, which mustn't look like a crash. */
+function describeEnd({ exitCode, wasKilled }: RecordedProgram): string {
+  if (exitCode === null) return '# still running'
+  return wasKilled ? '# ended by lockstep' : `# exit code ${exitCode}`
 }

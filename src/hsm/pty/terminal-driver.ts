@@ -46,6 +46,8 @@ const TICK_MS = 250
 const FROZEN_MS = 1_000
 /** How long a program gets to close its connections, once it has said that it disconnects. */
 const DISCONNECT_MS = 200
+/** The exit code of a program that SIGKILL has ended. */
+const KILLED_EXIT_CODE = 137
 
 /**
  * What `sudo`, `su` and `ssh` ask before they start a program. lockstep can't answer any of these
@@ -65,6 +67,7 @@ export class TerminalDriver<Name extends string> {
   readonly #earlierTurns: Turn[] = []
   #output: OutputBuffer<Name>
   #exitCode: number | null = null
+  #hasSentKill = false
   #interruption: Error | null = null
   #wake: (() => void) | null = null
 
@@ -94,6 +97,11 @@ export class TerminalDriver<Name extends string> {
   /** The program's exit code, or null while it runs. */
   get exitCode(): number | null {
     return this.#exitCode
+  }
+
+  /** Whether `close` has killed the program. It's false if the program had just ended by itself. */
+  get wasKilled(): boolean {
+    return this.#hasSentKill && this.#exitCode === KILLED_EXIT_CODE
   }
 
   /** Tells whether a wrapper waits for an answer before it starts the program. */
@@ -197,7 +205,10 @@ export class TerminalDriver<Name extends string> {
    */
   async close(quit: string | null, timeoutMs: number): Promise<void> {
     if (this.hasEnded) return
-    const kill = () => this.terminal.kill()
+    const kill = () => {
+      this.#hasSentKill = true
+      this.terminal.kill()
+    }
     const timers = [setTimeout(kill, timeoutMs)]
     if (quit === null) kill()
     else {

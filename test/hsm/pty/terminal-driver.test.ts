@@ -14,7 +14,8 @@ afterEach(() => void jest.useRealTimers())
 /** Returns a driver on a fake terminal, and a function with which the test prints to it. */
 function startDriver() {
   const onOutput = jest.fn<(listener: (piece: string) => void) => void>()
-  const terminal = { type: jest.fn(), kill: jest.fn(), onExit: jest.fn(), onOutput }
+  const onExit = jest.fn<(listener: (exitCode: number) => void) => void>()
+  const terminal = { type: jest.fn(), kill: jest.fn(), onExit, onOutput }
   const driver = new TerminalDriver(terminal, {
     findPrompt: findCliPrompt,
     withoutLog,
@@ -46,6 +47,14 @@ test.each([
   expect(terminal.kill).not.toHaveBeenCalled()
   await jest.advanceTimersByTimeAsync(1)
   expect(terminal.kill).toHaveBeenCalled()
+})
+
+test("a program that crashes just before it's killed doesn't count as killed", async () => {
+  const { driver, terminal } = startDriver()
+  const closed = driver.close(null, 5_000)
+  terminal.onExit.mock.calls[0]?.[0](139)
+  await closed
+  expect(driver.wasKilled).toBe(false)
 })
 
 test("time in which this process was frozen doesn't count as silence", async () => {
