@@ -190,7 +190,7 @@ export class CliClient implements HsmClient {
     dialog: CliDialog,
   ): Promise<Error | null> {
     const { driver } = dialog
-    if (driver.isWrapperAsking) return notStartedError(program, driver)
+    if (driver.isAskingAtStart) return notStartedError(program, driver)
     if (signal.aborted || !driver.hasEnded) return null
     if (position !== undefined && rejectsConfig(driver)) this.#configPositions.delete(position)
     const output = driver.lastOutput()

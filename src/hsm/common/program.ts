@@ -61,7 +61,7 @@ export function notStartedError<Name extends string>(
 ): LockstepError {
   let symptom = `ended with exit code ${driver.exitCode}`
   if (!driver.hasEnded)
-    symptom = driver.isWrapperAsking ? 'stopped to ask for input' : "didn't answer in time"
+    symptom = driver.isAskingAtStart ? 'stopped to ask for input' : "didn't answer in time"
   const message = new Message(
     `${basename(path)} didn't start`,
     `${path} ${symptom}.`,

@@ -53,7 +53,7 @@ const KILLED_EXIT_CODE = 137
  * What `sudo`, `su` and `ssh` ask before they start a program. lockstep can't answer any of these
  * questions.
  */
-const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
+const START_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
 
 /**
  * Drives an interactive program, as the Unix tool `expect` does: it waits for a prompt, types one
@@ -105,8 +105,8 @@ export class TerminalDriver<Name extends string> {
   }
 
   /** Tells whether a wrapper waits for an answer before it starts the program. */
-  get isWrapperAsking(): boolean {
-    return this.#earlierTurns.length === 0 && WRAPPER_QUESTION.test(this.#output.lastLine)
+  get isAskingAtStart(): boolean {
+    return this.#earlierTurns.length === 0 && START_QUESTION.test(this.#output.lastLine)
   }
 
   /** Returns the prompt that the program waits at, or null while it works. */
@@ -233,7 +233,7 @@ export class TerminalDriver<Name extends string> {
     const reply = this.#output.reply()
     if (reply === null && this.hasEnded)
       throw new NoPromptError('disconnected', `The utility ended with exit code ${this.#exitCode}.`)
-    if (this.isWrapperAsking)
+    if (this.isAskingAtStart)
       throw new NoPromptError(
         'not-understood',
         'The utility asked for input before its first prompt.',
