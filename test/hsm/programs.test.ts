@@ -102,6 +102,11 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
       '[sudo] password for ops:',
     ],
     [
+      "asks for a key's pass phrase",
+      "printf 'Enter PEM pass phrase:'; read -r _",
+      'Enter PEM pass phrase:',
+    ],
+    [
       'asks about a host key',
       "printf 'Continue connecting (yes/no/[fingerprint])? '; read -r _",
       'Continue',

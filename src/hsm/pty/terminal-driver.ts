@@ -50,10 +50,10 @@ const DISCONNECT_MS = 200
 const KILLED_EXIT_CODE = 137
 
 /**
- * What `sudo`, `su` and `ssh` ask before they start a program. lockstep can't answer any of these
- * questions.
+ * What `sudo`, `su` and `ssh` ask before they start a program, and what OpenSSL asks before it loads
+ * an encrypted key. lockstep can't answer any of these questions.
  */
-const START_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
+const START_QUESTION = /(?:\bpass(?:word| ?phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
 
 /**
  * Drives an interactive program, as the Unix tool `expect` does: it waits for a prompt, types one
@@ -104,7 +104,7 @@ export class TerminalDriver<Name extends string> {
     return this.#hasSentKill && this.#exitCode === KILLED_EXIT_CODE
   }
 
-  /** Tells whether a wrapper waits for an answer before it starts the program. */
+  /** Tells whether the program or its wrapper waits for an answer before the first prompt. */
   get isAskingAtStart(): boolean {
     return this.#earlierTurns.length === 0 && START_QUESTION.test(this.#output.lastLine)
   }
