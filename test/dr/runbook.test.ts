@@ -82,7 +82,7 @@ describe('dr runbook', () => {
   test('the first page counts its steps, and has the keys of CMU before the failback', async () => {
     const [page = ''] = (await new World({ utility: 'cmu' }).run(runbookOf)).split('\n---\n')
     expect(page.match(/^\d+(?=\. )/gm)?.join('')).toBe('123456789')
-    expect(page).toMatch(/copy the keys of payments yourself.*lockstep dr failback/s)
+    expect(page).toMatch(/copy the keys of payments yourself.*syncKey\.html.*lockstep dr failback/s)
   })
 
   test('without a secret, the first page delivers the password before applications start', async () => {
