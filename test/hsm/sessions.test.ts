@@ -388,7 +388,10 @@ describe('cmu', () => {
       expect(await admin.setPassword(target, APP, NEW, SEND)).toEqual(DONE)
   })
 
-  test.each([1, 2])('in a session with %i HSMs, a refused logout is repeated', async (count) => {
+  test.each([
+    ['one HSM', 1],
+    ['two HSMs', 2],
+  ])('in a session with %s, a refused logout is repeated', async (_, count) => {
     const { sim, a, b, open, openAsAdmin } = await startFleet('cmu')
     const session = await open([a, b].slice(0, count))
     await session.login(a, APP, OLD, SEND)

@@ -35,7 +35,7 @@ const FAMILY_USER = { type: 'CU', name: USER } as const
 describe('users list', () => {
   test('users that differ are marked, and the HSMs are named, without a login', async () => {
     const world = newWorld()
-    world.hsms.deleteUser(BATCH, 'hsm-aaaaaaaaaab')
+    world.hsms.deleteUser(BATCH, SECOND_HSM)
     world.hsms.lock(USER, EU)
     expectScreen('users-list.txt', renderUsers(await list(world)))
     expect(world.calls.matching({ name: 'login' })).toEqual([])
@@ -43,26 +43,26 @@ describe('users list', () => {
 
   test("a difference within CloudHSM CLI's one row for a cluster is marked", async () => {
     const world = newWorld({ utility: 'cloudhsm-cli' })
-    world.hsms.deleteUser(BATCH, 'hsm-aaaaaaaaaab')
+    world.hsms.deleteUser(BATCH, SECOND_HSM)
     expect((await list(world)).differing).toEqual(['CU:app_batch'])
   })
 
   test('the verdict names a single user, with each of its problems', async () => {
     const world = newWorld({ utility: 'cloudhsm-cli' })
-    world.hsms.lock(BATCH, 'hsm-aaaaaaaaaab')
+    world.hsms.lock(BATCH, SECOND_HSM)
     world.hsms.deleteUser(BATCH, EU)
     expectScreen('users-list-clusters.txt', renderUsers(await list(world)))
   })
 
   test("an HSM that can't be listed hides no other, and is an error unless it's skipped", async () => {
     const world = newWorld()
-    world.hsms.setReachable('hsm-aaaaaaaaaaa', false)
+    world.hsms.setReachable(FIRST_HSM, false)
     const joining = world.hsms.add(B, 'CREATE_IN_PROGRESS')
     const { listings, differing, errors } = await list(world)
     expect(listings.length).toBe(3)
     expect(differing).toEqual([])
     expect(errors.map(({ code }) => code)).toEqual(['HSM_UNREACHABLE', 'CLUSTER_UNUSABLE'])
-    expect((await list(world, ['hsm-aaaaaaaaaaa', joining.hsmId])).errors).toEqual([])
+    expect((await list(world, [FIRST_HSM, joining.hsmId])).errors).toEqual([])
   })
 })
 
