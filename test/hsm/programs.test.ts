@@ -96,27 +96,24 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
       'ssh: connect',
     ],
     ['refuses with exit code 0', "echo 'Closed for maintenance'", 'Closed for maintenance'],
-    [
-      'asks for a password',
-      "printf '[sudo] password for ops: '; read -r _",
-      '[sudo] password for ops:',
-    ],
-    [
-      "asks for a key's pass phrase",
-      "printf 'Enter PEM pass phrase:'; read -r _",
-      'Enter PEM pass phrase:',
-    ],
-    [
-      'asks about a host key',
-      "printf 'Continue connecting (yes/no/[fingerprint])? '; read -r _",
-      'Continue',
-    ],
   ])('a wrapper that %s is quoted, and neither an HSM nor a client config is blamed', async (_, lines, words) => {
     const error = await errorOf(async () => openWith(utility, await script(lines)))
     expect(error).toMatchObject({
       code: 'UTILITY_FAILED',
       message: expect.stringContaining(`  | ${words}`),
     })
+  })
+
+  test.each([
+    '[sudo] password for ops: ',
+    'Enter PEM pass phrase:',
+    'Continue connecting (yes/no/[fingerprint])? ',
+  ])('"%s" at the start is reported as a question, and not as a timeout', async (question) => {
+    const path = await script(`printf '${question}'; read -r _`)
+    const error = await errorOf(openWith(utility, path))
+    expect(error.code).toBe('UTILITY_FAILED')
+    expect(error.message).toContain('stopped to ask for input')
+    expect(error.message).toContain(`  | ${question.trim()}`)
   })
 
   test('a wrapper that needs a terminal and prints a banner works', async () => {
