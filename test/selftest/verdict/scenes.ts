@@ -214,7 +214,9 @@ export const REPEATED_WRITES: readonly Scene[] = [
     utility: 'cmu',
     additions: { standby: { users: [{ type: 'CU', name: 'batch', password: PASSWORDS.OTHER }] } },
     async play(deployment) {
-      await deployment.succeed(MAIN_COMMANDS.sync.line)
+      await deployment.succeed(
+        `users:sync -y --user batch --from ${SOURCE.hsmId} --to ${STANDBY.region}`,
+      )
       await MAIN_COMMANDS.sync.assertDone(deployment)
     },
   },
