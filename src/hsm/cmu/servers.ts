@@ -96,7 +96,11 @@ export class CmuServers {
    * @throws {HsmFailure} if the reply says that an HSM is busy or was lost
    */
   async query(line: string, target: Target): Promise<string> {
-    const prompt = await this.select(target)
+    return this.#queryAt(await this.select(target), line, target)
+  }
+
+  /** Runs a query at the prompt that CMU shows now. A failure names `target`. */
+  async #queryAt(prompt: 'global' | 'server', line: string, target: Target): Promise<string> {
     const text = await this.endCommand(await this.dialog.typeLine({ line }, [prompt, 'menu']))
     await this.#throwIfBusyOrLost(text, target)
     return text
@@ -137,9 +141,7 @@ export class CmuServers {
    */
   async #verifyIdentity(target: Target): Promise<void> {
     const { serverId, label } = this.nameOf(target)
-    const line = `info server ${serverId}`
-    const text = await this.endCommand(await this.dialog.typeLine({ line }, ['global', 'menu']))
-    await this.#throwIfBusyOrLost(text, target)
+    const text = await this.#queryAt('global', `info server ${serverId}`, target)
     const { hsmId, hostname } = parseInfoServer(text)
     if (hsmId !== target.id || hostname !== label) {
       const message = `CMU connected to ${hsmId} at ${hostname} instead.`
