@@ -19,6 +19,7 @@ export default class UsersSync extends UsersCommand {
   static override description =
     "With CMU, it runs syncUser, which creates or overwrites the user. To overwrite a password, --from must name one HSM, or a place in which only one HSM has the user. With CloudHSM CLI, it runs user replicate, which is only for a user that is missing. That works on whole clusters, so name clusters or Regions instead of HSMs. Server IDs are those of this host's client config. You don't need a lockstep.yaml. If lockstep rotates the user's password, use lockstep repair instead."
   static override examples = [
+    'lockstep users sync --user app_batch --from us-east-1 --to eu-west-1',
     'lockstep users sync --user app_batch --from hsm-aaaaaaaaaaa --to eu-west-1',
     'lockstep users sync --user 6 --from 0 --to 1',
     'lockstep users sync --cluster cluster-aaaaaaaaaaa --user app_batch --from hsm-aaaaaaaaaaa --to hsm-bbbbbbbbbbb',
