@@ -166,7 +166,7 @@ export async function changeUser(
     const error = await catchExpected(inPhase(io, { phase: 'set' }, writeInTurn))
     if (!error) return { outcome: 'done', error: null, changed: true, plan, sent, next: null }
     if (Object.keys(sent).length === 0) throw error
-    const next = stepAfterFailedWrite(io, plan.user, error, remainingIds)
+    const next = stepAfterFailedWrite(io, plan, error, remainingIds)
     return { outcome: 'partial', error, changed: true, plan, sent, next }
   } finally {
     await sessions.close()

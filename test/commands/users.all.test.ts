@@ -5,6 +5,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, expect, jest, test } from '@jest/globals'
 import { TerminalIo } from '../../src/cli/terminal/terminal-io.js'
+import UsersSync from '../../src/commands/users/sync.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { run } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
@@ -174,6 +175,28 @@ test("users sync takes AWS's user ID and server IDs", async () => {
   await lockstep(`config generate ${CLUSTERS} --out merged.cfg`)
   process.env['LOCKSTEP_CMU_CONFIG'] = join(fleet.dir, 'merged.cfg')
   await lockstep(`users sync ${CLUSTERS} --user 3 --from 0 --to 1`)
+  expect(await wrongHsms()).toEqual([])
+})
+
+test.each([
+  CMU,
+  CLI,
+])('the first example of users sync creates a missing user on %s', async (hsmType) => {
+  await start(hsmType, {})
+  await fleet.fault('missing-user', '--user', 'CU:app', '--region', EU)
+  const [example = ''] = UsersSync.examples
+  await lockstep(example.replace('lockstep ', '').replace('app_batch', 'app'))
+  expect(await wrongHsms()).toEqual([])
+})
+
+test("the step after a stopped sync finishes it, although its copies have changed --from's Region", async () => {
+  await start(CMU, { 2: [CHANGED], 3: [CHANGED] })
+  await fleet.fault('missing-user', '--user', 'CU:app', `--hsm=${HSMS[1]}`)
+  const refusal = ['--operation', 'insert', '--region', EU]
+  await fleet.fault('refuse', ...refusal)
+  const { stdout, stderr } = await run(`users:sync --user app --from ${US} ${CLUSTERS}`)
+  await fleet.fault('refuse', ...refusal, '--off')
+  await lockstep(onlyCommandOf(stdout + stderr))
   expect(await wrongHsms()).toEqual([])
 })
 

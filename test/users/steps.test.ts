@@ -3,6 +3,7 @@
 
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
+import type { RerunResult } from '../../src/core/io/io.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { PROMPT_SOURCE } from '../../src/family/settings/password-source.js'
 import { openClones } from '../../src/users/clones.js'
@@ -105,20 +106,34 @@ describe('a typed password', () => {
   })
 })
 
-test('after a refused write, the step names the cause, and the same command for what is left', async () => {
-  const world = newWorld({ switches: { syncUserOntoLoggedIn: 'deny' } })
-  world.applications.start(EU, [{ user: BATCH, password: FIRST_PASSWORD }])
-  world.hsms.setPassword(BATCH.name, OTHER_PASSWORD, US)
-  const { next } = await world.run(async (family) => {
-    family.io.rerun = () => again({ to: [EU, AP, US] })
-    return syncUser(await openClones(family), {
-      user: BATCH,
-      from: US_1,
-      confirm: async () => true,
-    })
+describe('after a refused write', () => {
+  test('the step names the cause, and the same command for what is left', async () => {
+    const next = await stepAfterRefusedSync(() => again({ from: US, to: [EU, AP, US] }))
+    expect(stepText(next)).toContain('Stop whatever logs in as app_batch')
+    expect(commandsIn(next)).toEqual([`lockstep again --from ${US_1} --to ${EU_1} --to ${AP_1}`])
   })
-  expect(stepText(next)).toContain('Stop whatever logs in as app_batch')
-  expect(commandsIn(next)).toEqual([`lockstep again --to ${EU_1} --to ${AP_1}`])
+
+  test("the step names the flags to change if the command can't be shown", async () => {
+    const next = await stepAfterRefusedSync(() => ({ type: 'unsafe-to-suggest' }))
+    expect(stepText(next)).toContain(`--from ${US_1} --to ${EU_1},${AP_1}`)
+  })
+
+  /** Copies from a Region in which one HSM has the user, until an application blocks a write. */
+  async function stepAfterRefusedSync(rerun: () => RerunResult) {
+    const world = newWorld({ switches: { syncUserOntoLoggedIn: 'deny' } })
+    world.applications.start(EU, [{ user: BATCH, password: FIRST_PASSWORD }])
+    world.hsms.setPassword(BATCH.name, OTHER_PASSWORD, US)
+    world.hsms.deleteUser(BATCH.name, US_2)
+    const { next } = await world.run(async (family) => {
+      family.io.rerun = rerun
+      return syncUser(await openClones(family), {
+        user: BATCH,
+        from: US,
+        confirm: async () => true,
+      })
+    })
+    return next
+  }
 })
 
 describe("an admin's password that one HSM refuses", () => {

@@ -13,6 +13,7 @@ import {
 import type { Credential } from '../../core/model/password.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { UtilityName } from '../../core/model/utility.js'
+import { formatFlags } from '../../core/steps/command.js'
 import type { Step } from '../../core/steps/step.js'
 import { formatList } from '../../core/text/format.js'
 import { capabilitiesOf, type ManualAction } from '../../hsm/api/capabilities.js'
@@ -148,21 +149,26 @@ export function passwordFlagOf({ passwordSource: source }: CommandScope): string
   return source && isSecretName(source) ? `${source.kind}:${source.value}` : undefined
 }
 
-/** Returns the step after a write that failed: the same command, for the targets that remain. */
+/**
+ * Returns the step after a write that failed: the same command, for the targets that remain.
+ *
+ * For a sync, the step names the target that the plan has copied from. If `--from` named a Region or
+ * a cluster, the copies so far may have left several HSMs with the user there, and a sync that
+ * overwrites a password needs a single source.
+ */
 export function stepAfterFailedWrite(
   io: Io,
-  user: HsmUserRef,
+  { user, from }: { readonly user: HsmUserRef; readonly from?: Target },
   { code }: LockstepError,
   remaining: readonly TargetId[],
 ): Step {
   // An application that has another password locks the user again, so the login after a write fails.
   const isInUse = code === 'USER_LOGGED_IN' || code === 'LOGIN_REFUSED'
   const cause = isInUse ? `Stop whatever logs in as ${user.name}` : 'Remove the cause'
-  const command = rerunCommand(io)?.withFlags({ to: remaining })
+  const command = rerunCommand(io)?.withFlags({ from: from?.id, to: remaining })
   if (command) return { instruction: `${cause}, and then finish:`, command }
-  return {
-    instruction: `${cause}, and then run your command again, with --to ${remaining.join()}.`,
-  }
+  const flags = formatFlags({ from: from?.id, to: remaining.join() }).join(' ')
+  return { instruction: `${cause}, and then run your command again, with ${flags}.` }
 }
 
 /** Returns the step that tries a user's password. It says the cost, since that command asks nothing. */
