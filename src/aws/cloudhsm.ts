@@ -18,6 +18,8 @@ import { awsError, timeoutSignal } from './errors.js'
 /** A backup as `DescribeBackups` reports it. */
 export interface Backup {
   readonly backupId: string
+  /** The backup's ARN. Null if AWS sends none, or an invalid one. */
+  readonly arn: string | null
   readonly region: RegionName
   /** Whether another account owns the backup, and shares it with this account. */
   readonly isShared: boolean
@@ -157,9 +159,13 @@ function toResourceState({
   return { state, stateMessage: sanitizeUntrusted(StateMessage, MAX_STATE_MESSAGE_LENGTH) }
 }
 
+/** The form of a backup's ARN. It's checked because the ARN goes into a command to paste. */
+const BACKUP_ARN = /^arn:[\w-]+:cloudhsm:[\w-]+:\d{12}:backup\/[\w-]+$/
+
 function toBackup(awsBackup: AwsBackup, region: RegionName, isShared: boolean): Backup {
   return {
     backupId: sanitizeAwsName(awsBackup.BackupId) ?? '',
+    arn: awsBackup.BackupArn?.match(BACKUP_ARN)?.[0] ?? null,
     region,
     isShared,
     account: accountOf(awsBackup.BackupArn),

@@ -135,10 +135,12 @@ export async function planStart(
 export function createClusterSteps({ scope, backup }: RestorePoint): Step[] {
   const { region, roleArn } = scope
   // A backup from before June 2024 may name neither a type nor a mode.
-  const { backupId, hsmType = 'hsm1.medium', mode = 'FIPS' } = backup
+  const { backupId, arn, isShared, hsmType = 'hsm1.medium', mode = 'FIPS' } = backup
   // AWS has created no hsm1.medium cluster since April 2025, but hsm2m.medium restores its backups.
   const type = hsmType.replace('hsm1.', 'hsm2m.')
-  const source = ['--source-backup-id', backupId, '--hsm-type', type, '--mode', mode]
+  // Another account's backup must be named by its ARN. Source: AWS's API reference, CreateCluster.
+  const backupName = isShared && arn ? arn : backupId
+  const source = ['--source-backup-id', backupName, '--hsm-type', type, '--mode', mode]
   const account = roleArn ? ` Use credentials for the account of ${roleArn}.` : ''
   return [
     {

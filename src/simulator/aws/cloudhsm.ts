@@ -54,13 +54,7 @@ function describeClusters(state: CloudHsmState, call: AwsCall): object {
 function describeBackups(state: CloudHsmState, call: AwsCall): object {
   const shared = call.input['Shared'] === true
   const order = call.input['SortAscending'] === true ? 1 : -1
-  const visible = shared
-    ? state
-        .backups()
-        .filter(
-          ({ region, sharedWith }) => region === call.region && sharedWith.includes(call.account),
-        )
-    : ownedBy(call, state.backups())
+  const visible = shared ? sharedWithCaller(call, state.backups()) : ownedBy(call, state.backups())
   const backups = applyFilters(visible, call, {
     backupIds: ({ backupId }) => backupId,
     sourceBackupIds: ({ copy }) => copy?.backupId,
@@ -153,6 +147,16 @@ export function toBackupRecord(backup: ReportedBackup) {
     HsmType: backup.hsmType,
     Mode: backup.mode ?? undefined,
   }
+}
+
+/** Returns the backups in the caller's Region that other accounts share with the caller's. */
+export function sharedWithCaller<T extends ReportedBackup>(
+  caller: Owner,
+  backups: readonly T[],
+): T[] {
+  return backups.filter(
+    ({ region, sharedWith }) => region === caller.region && sharedWith.includes(caller.account),
+  )
 }
 
 /** Returns the resources of the caller's account and Region. */

@@ -1,5 +1,12 @@
 import { type AwsCall, AwsError, optionalField, requiredField } from '../aws/call.js'
-import { ownedBy, subnetOf, toBackupRecord, toClusterRecord, toHsmRecord } from '../aws/cloudhsm.js'
+import {
+  ownedBy,
+  sharedWithCaller,
+  subnetOf,
+  toBackupRecord,
+  toClusterRecord,
+  toHsmRecord,
+} from '../aws/cloudhsm.js'
 import { invalidCloudHsmRequest } from '../aws/filters-and-pages.js'
 import type { FleetCluster } from '../fleet/fleet.js'
 import { deriveId, zonesOf } from '../fleet/ids.js'
@@ -177,17 +184,19 @@ function findReadyBackup(backups: readonly SimulatedBackup[], id: string): Simul
   return backup
 }
 
+/**
+ * Returns the backup from which to create a cluster. One that another account shares is found only
+ * by its ARN. Source: AWS's API reference, CreateCluster. Assumed: its bare ID counts as not found.
+ */
 function findSourceBackup(simulator: Simulator, call: AwsCall): SimulatedBackup {
   const id = optionalField(call, 'SourceBackupId')
   if (id === null)
     throw invalidCloudHsmRequest('This simulator creates clusters only from a backup')
-  const usable = simulator
-    .backups()
-    .filter(
-      ({ region, account, sharedWith }) =>
-        region === call.region && [account, ...sharedWith].includes(call.account),
-    )
-  return findReadyBackup(usable, id)
+  const backups = simulator.backups()
+  const shared = sharedWithCaller(call, backups).filter(
+    (backup) => toBackupRecord(backup).BackupArn === id,
+  )
+  return findReadyBackup([...ownedBy(call, backups), ...shared], id)
 }
 
 function zonesOfSubnets({ account, region, input }: AwsCall): readonly string[] {

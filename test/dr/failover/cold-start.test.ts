@@ -335,6 +335,23 @@ describe('dr failover --start', () => {
     expect((await world.run(readStatus)).next?.command).toMatchObject({ flags: { start: [EU] } })
   })
 
+  test.each([
+    ['its ARN', '444455556666', `arn:aws:cloudhsm:${EU}:444455556666:backup/backup-zzzzzzzzzzz`],
+    ['its ID if AWS sends an invalid ARN', '$(reboot)', 'backup-zzzzzzzzzzz'],
+  ])("names another account's backup by %s", async (_, account, expected) => {
+    const world = await rotatedWorld({ clusters: [{ region: US, hsms: 1 }], backupRegions: [EU] })
+    world.hsms.allBackups = world.hsms.allBackups
+      .filter(({ region }) => region === EU)
+      .map((backup) => ({
+        ...backup,
+        backupId: 'backup-zzzzzzzzzzz',
+        account,
+        sharedWith: [backup.account],
+      }))
+    const screen = textOf(renderResults([await startFailover(world).result()], failoverView()))
+    expect(screen).toContain(` --source-backup-id ${expected} `)
+  })
+
   test("isn't advised for a Region with only backups that is lost too", async () => {
     const world = await rotatedWorld({
       clusters: [{ region: US, hsms: 1 }],

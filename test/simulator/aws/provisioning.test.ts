@@ -1,7 +1,8 @@
 import { CloudHSMV2 } from '@aws-sdk/client-cloudhsm-v2'
 import { expect, test } from '@jest/globals'
+import { subnetOf } from '../../../src/simulator/aws/cloudhsm.js'
 import type { Switches } from '../../../src/simulator/core/switches.js'
-import { simulate } from '../../harness/simulator.js'
+import { accessTo, simulate } from '../../harness/simulator.js'
 import { A, ADMIN, B, changePasswordCommand, runProgram } from '../support/cloudhsm-cli.js'
 
 const [US, EU] = ['us-east-1', 'eu-west-1']
@@ -128,4 +129,25 @@ test('a cluster from a copied backup is a clone with the users of that day', asy
   const clusterId = Cluster?.ClusterId ?? ''
   await fleet.createHsm(EU, clusterId)
   expect(await fleet.listKeys(clusterId, 'TEST-that-day')).toContain('signing')
+})
+
+test("CreateCluster finds another account's backup only by its ARN", async () => {
+  const [caller, owner] = ['111122223333', '444455556666']
+  const clusters = [
+    { clusterId: A, region: US, hsms: 1, account: owner },
+    { clusterId: B, region: EU, hsms: 0, account: caller, clonedFrom: A },
+  ]
+  await using sim = await simulate({
+    version: 1,
+    accounts: [{ account: caller }, { account: owner }],
+    families: [{ name: 'payments', users: [], clusters }],
+  })
+  const aws = new CloudHSMV2(accessTo(sim, EU))
+  const { BackupId, BackupArn } = (await aws.describeBackups({ Shared: true })).Backups?.[0] ?? {}
+  const request = { HsmType: 'hsm2m.medium', SubnetIds: [subnetOf(caller, `${EU}a`)] }
+  await expect(aws.createCluster({ ...request, SourceBackupId: BackupId })).rejects.toThrow(
+    'was not found',
+  )
+  const { Cluster } = await aws.createCluster({ ...request, SourceBackupId: BackupArn })
+  expect(Cluster).toMatchObject({ SourceBackupId: BackupId })
 })
