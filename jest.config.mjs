@@ -14,6 +14,7 @@ export default {
   testMatch: ['**/*.test.js'],
   testPathIgnorePatterns: process.env.TEST_ALL ? [] : ONLY_IN_TEST_ALL,
   transform: {},
+  globalSetup: '<rootDir>/test/jest/global-setup.mjs',
   setupFiles: ['<rootDir>/test/jest/console.mjs'],
   setupFilesAfterEnv: ['<rootDir>/test/jest/network.mjs', '<rootDir>/test/jest/real-program.mjs'],
   // For two cores: some tests wait for programs. The workers inherit the larger young heap that

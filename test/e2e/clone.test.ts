@@ -1,4 +1,4 @@
-// What a clone does before lockstep runs: on other systems, and when it's built already.
+// What a clone does before lockstep runs: on other systems and hosts, and when it's built already.
 
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -43,6 +43,58 @@ test.each([
     stderr: expect.stringMatching(/need Linux, but this is macOS.*dev container/s),
   })
   expect(readdirSync(cwd)).toEqual(['bin', 'package.json'])
+})
+
+test.each([
+  'npm start',
+  'npm test',
+])('if the temporary folder forbids programs, `%s` says so before it installs', async (command) => {
+  const cwd = await copyOf('bin', 'package.json', 'scripts')
+  const [home, temp] = [await newFolder(), await newFolder()]
+  // Only root can mount a folder with noexec. A chmod that does nothing leads to the same error.
+  writeFileSync(join(home, 'chmod'), '#!/bin/sh\n', { mode: 0o755 })
+  const env = {
+    HOME: home,
+    PATH: `${home}:${process.env['PATH']}`,
+    TMPDIR: temp,
+    npm_config_update_notifier: 'false',
+  }
+  expect(await spawnProgram('sh', ['-c', command], { cwd, env }).ended).toMatchObject({
+    exitCode: 3,
+    stderr: expect.stringMatching(/^lockstep's simulator .*export TMPDIR=\S+\n$/s),
+  })
+  expect(readdirSync(cwd)).toEqual(['bin', 'package.json', 'scripts'])
+  expect(readdirSync(temp)).toEqual([])
+})
+
+test('the check of an ordinary temporary folder says nothing, and leaves nothing there', async () => {
+  const env = { TMPDIR: await newFolder() }
+  const { ended } = spawnProgram(projectPath('scripts/check-tmpdir.sh'), [], { env })
+  expect(await ended).toEqual({ exitCode: 0, stdout: '', stderr: '' })
+  expect(readdirSync(env.TMPDIR)).toEqual([])
+})
+
+test("the tests ignore the person's settings for AWS and lockstep", async () => {
+  const home = await newFolder()
+  mkdirSync(join(home, '.aws'))
+  for (const file of ['config', 'credentials'])
+    writeFileSync(join(home, '.aws', file), '[default]\nuse_fips_endpoint = true\n')
+  const env = {
+    HOME: home,
+    AWS_CONFIG_FILE: '',
+    AWS_SHARED_CREDENTIALS_FILE: '',
+    AWS_USE_DUALSTACK_ENDPOINT: 'true',
+    LOCKSTEP_FILE: join(home, 'lockstep.yaml'),
+  }
+  // Of these files, one uses the variables of its own process, and the other replaces them.
+  const args = [
+    '--experimental-vm-modules',
+    'node_modules/jest/bin/jest.js',
+    'doctor/doctor.test',
+    'commands/sync-user.test',
+  ]
+  const { ended } = spawnProgram(process.execPath, args, { cwd: projectPath(), env })
+  expect(await ended).toMatchObject({ exitCode: 0 })
 })
 
 describe('a built clone', () => {

@@ -4,6 +4,7 @@ import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll } from '@jest/globals'
 import { type IPty, spawn } from '@lydell/node-pty'
+import { baseEnvironment } from '../harness/base-environment.js'
 import { projectPath } from '../harness/project.js'
 
 /** What a reader has besides the page. */
@@ -43,7 +44,13 @@ export async function runAsReader(
   const shell = spawn('bash', ['-ec', expectExitCodes(script)], {
     name: 'dumb',
     cwd: home,
-    env: { ...env, HOME: home, LANG: 'C.UTF-8', PATH: `${home}:${process.env['PATH']}` },
+    env: {
+      ...baseEnvironment(),
+      ...env,
+      HOME: home,
+      LANG: 'C.UTF-8',
+      PATH: `${home}:${process.env['PATH']}`,
+    },
   })
   running.add(shell)
   let output = ''

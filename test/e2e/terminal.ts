@@ -2,6 +2,7 @@ import { EventEmitter, once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
+import { baseEnvironment } from '../harness/base-environment.js'
 import { LOCKSTEP_ARGS, type ProgramOptions } from '../harness/lockstep.js'
 
 const USUAL_SIZE = { cols: 80, rows: 24 }
@@ -43,7 +44,7 @@ export function startProgramInTerminal(
   const pty = spawn(program, args, {
     ...size,
     cwd,
-    env: { PATH: process.env['PATH'], TERM: 'xterm-256color', LANG: 'C.UTF-8', ...env },
+    env: { ...baseEnvironment(), TERM: 'xterm-256color', LANG: 'C.UTF-8', ...env },
   })
   const changes = new EventEmitter()
   pty.onData((piece) => terminal.write(piece, () => changes.emit('change')))

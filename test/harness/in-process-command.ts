@@ -2,6 +2,7 @@ import { jest } from '@jest/globals'
 import { Config, settings } from '@oclif/core'
 import { captureOutput } from '@oclif/test'
 import { Retries } from '../../src/rotation/apply/retries.js'
+import { baseEnvironment } from './base-environment.js'
 import { useCheapPassphrases } from './cheap-passphrases.js'
 import type { ProgramOptions } from './lockstep.js'
 import { projectPath } from './project.js'
@@ -27,14 +28,19 @@ export function run(line: string, ...more: string[]) {
   return capture(() => config.runCommand(id, [...args, ...more]))
 }
 
-/** Runs a command as `run` does, in a folder, and with only these variables and `PATH`. */
+/** Runs a command as `run` does, in a folder, and with these variables instead of the host's. */
 export async function runOnFleet(
   { cwd, env }: Required<Pick<ProgramOptions, 'cwd' | 'env'>>,
   line: string,
   ...more: string[]
 ) {
   const before = process.cwd()
-  const variables = jest.replaceProperty(process, 'env', { PATH: process.env['PATH'], ...env })
+  // oclif needs SHELL if the account has no name. For the real program, bin/run.js sets it.
+  const variables = jest.replaceProperty(process, 'env', {
+    ...baseEnvironment(),
+    SHELL: '/bin/sh',
+    ...env,
+  })
   process.chdir(cwd)
   try {
     return await run(line, ...more)

@@ -1,6 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { tmpdir } from 'node:os'
+import { baseEnvironment } from './base-environment.js'
 import { projectPath } from './project.js'
 
 /** Node's arguments for the real program. In so short a run, V8's optimizer only adds CPU time. */
@@ -8,7 +9,7 @@ export const LOCKSTEP_ARGS = ['--no-opt', projectPath('bin/run.js')]
 
 /** Where and how a program runs. */
 export interface ProgramOptions {
-  /** The program's variables. It inherits only `PATH`. */
+  /** The program's variables. Besides these, it gets only those of `baseEnvironment`. */
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
   readonly stdin?: string
@@ -54,7 +55,7 @@ export function spawnProgram(
   args: readonly string[],
   { env = {}, cwd = tmpdir(), stdin, detached = false }: ProgramOptions = {},
 ): RunningProgram {
-  const child = spawn(program, args, { cwd, detached, env: { PATH: process.env['PATH'], ...env } })
+  const child = spawn(program, args, { cwd, detached, env: { ...baseEnvironment(), ...env } })
   const output = { stdout: '', stderr: '' }
   for (const name of ['stdout', 'stderr'] as const) {
     child[name].setEncoding('utf8').on('data', (chunk: string) => {

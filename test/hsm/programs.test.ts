@@ -390,7 +390,8 @@ test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by 
     await session.setPassword(target, user, new Secret('${NEW.reveal()}'), send)`
   const { child, ended } = spawnProgram(process.execPath, ['--input-type=module'], {
     stdin,
-    env: { TMPDIR: sim.dir },
+    // Without a config of its own, this process would read the host's.
+    env: { TMPDIR: sim.dir, LOCKSTEP_CLOUDHSM_CLI_CONFIG: join(sim.dir, 'cloudhsm-cli.cfg') },
   })
   using _listening = onHsmRequest((operation) => {
     if (operation === 'change') child.kill('SIGKILL')

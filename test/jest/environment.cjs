@@ -1,7 +1,9 @@
-// Jest's environment for Node, with two changes that make the tests faster.
+// Jest's environment for Node, without AWS's clients, and with two changes that make the tests faster.
 const { AsyncLocalStorage } = require('node:async_hooks')
 const { runInContext } = require('node:vm')
 const { TestEnvironment } = require('jest-environment-node')
+
+require('./hide-aws-clients.cjs')
 
 // Jest intercepts each use of a global such as `Object`, which costs a tenth of the tests' time. A
 // constant of the same name is found before the global, and isn't intercepted. `Date` is left out,

@@ -1,10 +1,9 @@
 import net from 'node:net'
 import { afterEach } from '@jest/globals'
 
-// A proxy that the host needs for npm can't reach a test's endpoints. Its CA bundle isn't for them
-// either, and each command would take long to read it.
+// A proxy that the host needs for npm can't reach a test's endpoints.
 for (const name of Object.keys(process.env))
-  if (/^((https?|no)_proxy|AWS_CA_BUNDLE)$/i.test(name)) delete process.env[name]
+  if (/^(https?|no)_proxy$/i.test(name)) delete process.env[name]
 
 // Blocks all connections except to loopback. Jest shares Node's modules between test files, so an
 // earlier file may have done that.
