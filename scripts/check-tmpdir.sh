@@ -1,14 +1,20 @@
 #!/usr/bin/env bash
 # Fails unless a program can be run from the temporary folder, which a hardened host may forbid.
 set -euo pipefail
-program=$(mktemp 2> /dev/null) &&
-  trap 'rm -f "$program"' EXIT &&
-  echo '#!/bin/sh' > "$program" && chmod u+x "$program" && "$program" 2> /dev/null && exit
+
+# If the folder is missing or isn't writable, mktemp says so.
+if program=$(mktemp); then
+  trap 'rm -f "$program"' EXIT
+  echo '#!/bin/sh' > "$program"
+  chmod u+x "$program"
+  if "$program" 2> /dev/null; then exit 0; fi
+fi
 
 cat >&2 << END
-lockstep's simulator and tests run programs from the temporary folder, but nothing can be run from ${TMPDIR:-/tmp}.
+Nothing can be run from the temporary folder ${TMPDIR:-/tmp}.
+lockstep's simulator and tests put their programs there.
 
-Next: choose a folder that allows programs, such as this one, and try again
+Next: choose a folder that allows programs, for example like this, and try again
   mkdir -p ~/tmp && export TMPDIR=~/tmp
 END
 # This exit code says that an error came before any change.

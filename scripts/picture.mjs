@@ -1,6 +1,7 @@
 // npm run picture: follows the README on the simulator, and draws its rotation into the given SVG
 // file.
 import { readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
 
@@ -45,7 +46,7 @@ async function runCommand() {
   const shell = spawn('bash', ['-ec', `${SETUP}; ${COMMAND}`], {
     ...SIZE,
     name: 'xterm-256color',
-    env: { PATH: process.env.PATH, LANG: 'C.UTF-8' },
+    env: { PATH: process.env.PATH, TMPDIR: tmpdir(), LANG: 'C.UTF-8' },
   })
   const pendingAnswers = [...ANSWERS]
   let output = ''

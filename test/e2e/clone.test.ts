@@ -61,7 +61,7 @@ test.each([
   }
   expect(await spawnProgram('sh', ['-c', command], { cwd, env }).ended).toMatchObject({
     exitCode: 3,
-    stderr: expect.stringMatching(/^lockstep's simulator .*export TMPDIR=\S+\n$/s),
+    stderr: expect.stringMatching(/^Nothing can be run .*export TMPDIR=\S+\n$/s),
   })
   expect(readdirSync(cwd)).toEqual(['bin', 'package.json', 'scripts'])
   expect(readdirSync(temp)).toEqual([])
