@@ -77,22 +77,20 @@ test('the check of an ordinary temporary folder says nothing, and leaves nothing
 test("the tests ignore the person's settings for AWS and lockstep", async () => {
   const home = await newFolder()
   mkdirSync(join(home, '.aws'))
-  for (const file of ['config', 'credentials'])
-    writeFileSync(join(home, '.aws', file), '[default]\nuse_fips_endpoint = true\n')
+  const profile = '[default]\nuse_fips_endpoint = true\nca_bundle = /nonexistent\n'
+  for (const file of ['config', 'credentials']) writeFileSync(join(home, '.aws', file), profile)
   const env = {
     HOME: home,
+    // These two undo `baseEnvironment`, so that the files above count.
     AWS_CONFIG_FILE: '',
     AWS_SHARED_CREDENTIALS_FILE: '',
     AWS_USE_DUALSTACK_ENDPOINT: 'true',
     LOCKSTEP_FILE: join(home, 'lockstep.yaml'),
   }
-  // Of these files, one uses the variables of its own process, and the other replaces them.
-  const args = [
-    '--experimental-vm-modules',
-    'node_modules/jest/bin/jest.js',
-    'doctor/doctor.test',
-    'commands/sync-user.test',
-  ]
+  // The first file uses AWS's clients with its own variables, and the second replaces those for its
+  // commands. The third looks for lockstep.yaml.
+  const files = ['commands/sync-user.test', 'commands/failed-search.test', 'settings/settings.test']
+  const args = ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js', ...files]
   const { ended } = spawnProgram(process.execPath, args, { cwd: projectPath(), env })
   expect(await ended).toMatchObject({ exitCode: 0 })
 })

@@ -1,6 +1,6 @@
-// Makes /opt/cloudhsm look missing, as it is on a host without AWS's clients. lockstep would
-// otherwise read that host's client config, and start its utilities. Only this process is affected,
-// so the real lockstep that an end-to-end test starts still sees the folder.
+// Hides /opt/cloudhsm from the functions with which lockstep looks for AWS's clients. The tests would
+// otherwise read the host's client config, and start its utilities. Only this process is affected,
+// so a program that a test starts still sees the folder.
 const fs = require('node:fs')
 
 for (const name of ['accessSync', 'existsSync', 'readFileSync', 'statSync']) hideFrom(fs, name)
