@@ -87,8 +87,8 @@ test("the tests ignore the person's settings for AWS and lockstep", async () => 
     AWS_USE_DUALSTACK_ENDPOINT: 'true',
     LOCKSTEP_FILE: join(home, 'lockstep.yaml'),
   }
-  // The first file uses AWS's clients with its own variables, and the second replaces those for its
-  // commands. The third looks for lockstep.yaml.
+  // The first file calls the AWS SDK with Jest's variables, and the second runs commands with
+  // `baseEnvironment`. The third looks for lockstep.yaml.
   const files = ['commands/sync-user.test', 'commands/failed-search.test', 'settings/settings.test']
   const args = ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js', ...files]
   const { ended } = spawnProgram(process.execPath, args, { cwd: projectPath(), env })
