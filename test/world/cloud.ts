@@ -27,6 +27,8 @@ export class Cloud {
   readonly unreachable = new Set<string>()
   /** How long an HSM of `CreateHsm` takes to become ACTIVE. */
   provisionMs = 6 * 60_000
+  /** A callback that gets the zone of each `CreateHsm` first, and may throw an `AwsError`. */
+  onCreateHsm = (_zone: string): void => undefined
   /**
    * A callback for each HSM that `CreateHsm` makes. It's called at once, and again when the HSM
    * becomes ACTIVE.
@@ -108,6 +110,7 @@ export class Cloud {
    * second HSM while one is being created, which is the worse case.
    */
   #createHsm({ ClusterId, AvailabilityZone }: Fields): object {
+    this.onCreateHsm(String(AvailabilityZone))
     const added = this.hsms.add(String(ClusterId), 'CREATE_IN_PROGRESS')
     added.zone = String(AvailabilityZone)
     this.onHsmChanged(added)

@@ -8,6 +8,7 @@ import type { Credential } from '../../../src/core/model/password.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import type { FailoverRequest } from '../../../src/dr/failover/family-failover.js'
 import type { StartPlan } from '../../../src/dr/failover/start-plan.js'
+import { AwsError } from '../../../src/simulator/aws/call.js'
 import { readStatus } from '../../../src/status/status-report.js'
 import { errorOf } from '../../assertions/errors.js'
 import { commandsIn, expectScreen, stepText, textOf } from '../../assertions/screens.js'
@@ -118,7 +119,7 @@ describe('dr failover --start', () => {
     expect(world.hsms.in(B).length).toBe(2)
   })
 
-  test('goes on with one HSM if AWS refuses the second', async () => {
+  test('goes on with one HSM if AWS denies the second', async () => {
     const world = await rotatedWorld(COLD)
     world.calls.at({ name: 'CreateHsm' }, 'deny', 2)
     const { outcome, error, next } = await startFailover(world).result()
@@ -364,6 +365,102 @@ describe('dr failover --start', () => {
 
   test("is a usage error for a Region that isn't cold", async () => {
     expect((await errorOf(startFailover(await rotatedWorld()).result())).code).toBe('USAGE')
+  })
+})
+
+describe('if CreateHsm fails, a start', () => {
+  const [ZONE_A, ZONE_B, ZONE_C] = [`${EU}a`, `${EU}b`, `${EU}c`]
+
+  /** Lets `CreateHsm` fail in these zones, and returns the list of all zones that get asked. */
+  function failIn(world: World, zones: readonly string[], errorIn = refusalIn): string[] {
+    const asked: string[] = []
+    world.cloud.onCreateHsm = (zone) => {
+      asked.push(zone)
+      if (zones.includes(zone)) throw errorIn(zone)
+    }
+    return asked
+  }
+
+  function refusalIn(zone: string): AwsError {
+    return new AwsError('CloudHsmInvalidRequestException', `Not in ${zone}`)
+  }
+
+  function textOfRefusalIn(zone: string): string {
+    return [
+      `CreateHsm for ${B} (zone ${zone}) failed in ${EU}`,
+      `  | CloudHsmInvalidRequestException: Not in ${zone}`,
+    ].join('\n')
+  }
+
+  function warningsOf({ events }: World): string[] {
+    return events.flatMap((event) => (event.type === 'warning' ? String(event.message) : []))
+  }
+
+  test.each([
+    { refusing: [ZONE_A], asks: [ZONE_A, ZONE_B, ZONE_C], uses: [ZONE_B, ZONE_C] },
+    { refusing: [ZONE_B], asks: [ZONE_A, ZONE_B, ZONE_C], uses: [ZONE_A, ZONE_C] },
+    { refusing: [ZONE_A, ZONE_B], asks: [ZONE_A, ZONE_B, ZONE_C, ZONE_C], uses: [ZONE_C, ZONE_C] },
+    { refusing: [ZONE_B, ZONE_C], asks: [ZONE_A, ZONE_B, ZONE_C, ZONE_A], uses: [ZONE_A, ZONE_A] },
+  ])('shows the refusals of $refusing, and uses $uses', async ({ refusing, asks, uses }) => {
+    const world = await rotatedWorld(COLD)
+    const asked = failIn(world, refusing)
+    expect((await startFailover(world).result()).outcome).toBe('done')
+    expect(asked).toEqual(asks)
+    expect(world.hsms.in(B).map(({ zone }) => zone)).toEqual(uses)
+    expect(world.acceptsPublished(EU)).toBe(true)
+    expect(warningsOf(world)).toEqual(refusing.map(textOfRefusalIn))
+  })
+
+  test("says nothing of a zone that it doesn't need", async () => {
+    const world = await rotatedWorld(COLD)
+    failIn(world, [ZONE_C])
+    expect((await startFailover(world).result()).outcome).toBe('done')
+    expect(warningsOf(world)).toEqual([])
+  })
+
+  test('asks each zone once if all refuse, and ends with the last refusal', async () => {
+    const world = await rotatedWorld(COLD)
+    const asked = failIn(world, [ZONE_A, ZONE_B, ZONE_C])
+    const { outcome, error } = await startFailover(world).result()
+    expect(asked).toEqual([ZONE_A, ZONE_B, ZONE_C])
+    expect(outcome).toBe('partial')
+    expect(String(error?.text)).toBe(textOfRefusalIn(ZONE_C))
+  })
+
+  test.each([
+    ['CloudHsmInternalFailureException', 500],
+    ['ThrottlingException', 400],
+    ['CloudHsmAccessDeniedException', 400],
+    ['ExpiredTokenException', 400],
+    ['UnknownOperationException', 404],
+  ])('asks no other zone after %s', async (code, httpStatus) => {
+    const world = await rotatedWorld(COLD)
+    const asked = failIn(world, [ZONE_A], () => new AwsError(code, 'No', httpStatus))
+    expect((await startFailover(world).result()).outcome).toBe('partial')
+    expect(asked).toEqual([ZONE_A])
+  })
+
+  test.each([
+    { creating: ZONE_B, asks: [ZONE_B] },
+    { creating: ZONE_A, asks: [ZONE_B, ZONE_C, ZONE_A] },
+  ])('counts a second HSM that the refused request for $creating has made', async ({
+    creating,
+    asks,
+  }) => {
+    const world = await rotatedWorld(COLD)
+    world.hsms.add(B)
+    function addHsm(): void {
+      const hsm = world.hsms.add(B, 'CREATE_IN_PROGRESS')
+      world.time.after(MINUTE, () => Object.assign(hsm, { state: 'ACTIVE' }))
+    }
+    const asked = failIn(world, [ZONE_A, ZONE_B, ZONE_C], (zone) => {
+      // AWS doesn't list it at once.
+      if (zone === creating) world.time.after(3000, addHsm)
+      return refusalIn(zone)
+    })
+    expect((await startFailover(world).result()).outcome).toBe('done')
+    expect(asked).toEqual(asks)
+    expect(world.hsms.in(B).map(({ state }) => state)).toEqual(['ACTIVE', 'ACTIVE'])
   })
 })
 
