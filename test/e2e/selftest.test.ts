@@ -1,3 +1,4 @@
+import { CloudHSMV2 } from '@aws-sdk/client-cloudhsm-v2'
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import { AwsSecret } from '../../src/aws/secret.js'
 import { TerminalIo } from '../../src/cli/terminal/terminal-io.js'
@@ -9,7 +10,7 @@ import { expectScreen } from '../assertions/screens.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { spawnProgram } from '../harness/lockstep.js'
-import { onHsmRequest } from '../harness/simulator.js'
+import { accessTo, onHsmRequest } from '../harness/simulator.js'
 import { expectReplay, parseReport } from '../selftest/replay.js'
 import {
   BOTH,
@@ -262,6 +263,27 @@ test.each([
   const { stdout } = await runOnFleet(host(), `${SELFTEST} ${BOTH} --only partial-login,read-lag`)
   expect(stdout).toContain('denied CreateSecret')
   expect(ask.mock.calls).toEqual([['Run the tests?']])
+})
+
+test("a test that can't finish says why before the last screen", async () => {
+  const { sim, run } = await openSelftestWorkspace('cloudhsm-cli')
+  await sim.fault('unreachable', '--region', 'eu-west-1')
+  const { stderr } = await run(`${BOTH} --only connect`)
+  expect(stderr).toMatch(/^\? connect couldn't finish: .*eu-west-1/m)
+})
+
+test('a person is asked to add an HSM in a zone in which the cluster has one', async () => {
+  const { sim, host } = await openSelftestWorkspace('cloudhsm-cli', { posesAsAws: true })
+  const aws = new CloudHSMV2(accessTo(sim, 'us-east-1'))
+  const { ClusterId, Hsms = [] } = (await aws.describeClusters()).Clusters?.[0] ?? {}
+  const { HsmId } = Hsms.find(({ AvailabilityZone }) => AvailabilityZone === 'us-east-1a') ?? {}
+  await aws.deleteHsm({ ClusterId, HsmId })
+  using _ = jest
+    .spyOn(TerminalIo.prototype, 'askYesNo')
+    .mockResolvedValueOnce(true)
+    .mockResolvedValue(false)
+  const { stderr } = await runOnFleet(host(), `${SELFTEST} ${SOURCE_ONLY} --only partial-login`)
+  expect(stderr).toMatch(/--availability-zone us-east-1[bc]$/m)
 })
 
 test("another run's users are named, and not deleted", async () => {
