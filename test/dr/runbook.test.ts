@@ -79,6 +79,16 @@ describe('dr runbook', () => {
     expect(runbook).not.toMatch(/cloudhsm-cli|--keys/)
   })
 
+  test.each([
+    ['cmu', true],
+    ['cloudhsm-cli', false],
+  ] as const)('with %s, the list to prepare a Region with only backups names Client SDK 5: %s', async (utility, isNamed) => {
+    const runbook = await new World({ ...COLD, utility }).run(runbookOf)
+    const [line = ''] = /^- For payments, a subnet .*/m.exec(runbook) ?? []
+    expect(line).toContain(AP)
+    expect(line.includes('Client SDK 5')).toBe(isNamed)
+  })
+
   test('the first page counts its steps, and has the keys of CMU before the failback', async () => {
     const [page = ''] = (await new World({ utility: 'cmu' }).run(runbookOf)).split('\n---\n')
     expect(page.match(/^\d+(?=\. )/gm)?.join('')).toBe('123456789')

@@ -71,6 +71,17 @@ describe('dr failover --start', () => {
     ])
   })
 
+  test('warns of new addresses only if it restores a backup', async () => {
+    const world = await rotatedWorld(COLD)
+    world.hsms.add(B)
+    const plans: StartPlan[] = []
+    await startFailover(world, {
+      confirm: async (_, starts = []) => plans.push(...starts) > 0,
+    }).result()
+    expect(plans).toMatchObject([{ creates: 1, restores: false }])
+    expect(textOf(renderPlans([], plans))).not.toContain('addresses')
+  })
+
   test('asks nothing and changes nothing once the cluster has started', async () => {
     const world = await rotatedWorld(COLD)
     await startFailover(world).result()
@@ -587,4 +598,5 @@ test('a cluster from a backup of hsm1.medium is to be created as hsm2m.medium', 
     failOverOne(family, { lost: [US], confirm: world.confirm }),
   )
   expect(JSON.stringify(regions[0]?.create)).toContain('--hsm-type hsm2m.medium --mode FIPS')
+  expect(regions[0]?.create[0]?.instruction).toContain('Client SDK 5')
 })
