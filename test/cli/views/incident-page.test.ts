@@ -44,6 +44,7 @@ test('an incident record has the time until a cold Region worked, and the backup
     const facts = { command, reason: 'DR-1 </script>', skipped: [], dryRun: false, host: 'bastion' }
     const timeline = [
       { at: startedAt, family: 'payments', type: 'phase-started', text: 'Set the password' },
+      { at: startedAt, family: 'payments', type: 'warning', text: 'A call failed\n  | Not here' },
     ]
     const callers = [{ family: 'payments', result: caller }]
     const times = { startedAt, endedAt: isoTime(world.time.now()) }
@@ -72,6 +73,7 @@ test('an incident record has the time until a cold Region worked, and the backup
   expect(second.record.families[0]?.regions[1]?.secondsUntilWorking).toBeGreaterThan(600)
   const page = renderIncidentPage(record)
   expect(parseRecord(extractRecordJson(page) ?? {})).toEqual(record)
+  expect(page).toContain('A call failed | Not here')
   // The failover's warning about keys stays on the first page until a failback has compared them.
   const warning = 'may be missing (noted by the failover)'
   const withoutKeys = record.families.map((family) => ({
