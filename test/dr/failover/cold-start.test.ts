@@ -398,7 +398,7 @@ describe('if CreateHsm fails, a start', () => {
 
   function textOfRefusalIn(zone: string): string {
     return [
-      `CreateHsm for ${B} (zone ${zone}) failed in ${EU}`,
+      `CreateHsm for ${B} (${zone}) failed in ${EU}`,
       `  | CloudHsmInvalidRequestException: Not in ${zone}`,
     ].join('\n')
   }
@@ -436,6 +436,17 @@ describe('if CreateHsm fails, a start', () => {
     expect(asked).toEqual([ZONE_A, ZONE_B, ZONE_C])
     expect(outcome).toBe('partial')
     expect(String(error?.text)).toBe(textOfRefusalIn(ZONE_C))
+  })
+
+  test('asks for no third HSM if the list after a refusal lacks the first', async () => {
+    const world = await rotatedWorld(COLD)
+    const { hsmId } = world.hsms.add(B)
+    const asked = failIn(world, [ZONE_B], (zone) => {
+      world.hsms.remove(hsmId)
+      return refusalIn(zone)
+    })
+    await startFailover(world).result()
+    expect(asked).toEqual([ZONE_B, ZONE_A])
   })
 
   test.each([
