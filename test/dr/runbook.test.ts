@@ -80,9 +80,9 @@ describe('dr runbook', () => {
   })
 
   test.each([
-    ['cmu', true],
-    ['cloudhsm-cli', false],
-  ] as const)('with %s, the list to prepare a Region with only backups names Client SDK 5: %s', async (utility, isNamed) => {
+    ['cmu', 'subnets and Client SDK 5', true],
+    ['cloudhsm-cli', 'only subnets', false],
+  ] as const)('with %s, a Region with only backups is said to need %s', async (utility, _, isNamed) => {
     const runbook = await new World({ ...COLD, utility }).run(runbookOf)
     const [line = ''] = /^- For payments, a subnet .*/m.exec(runbook) ?? []
     expect(line).toContain(AP)
