@@ -31,7 +31,7 @@ export interface Io {
    * Shows what `before-change` or `after-change` prints, as it arrives. If this method is missing,
    * that output is dropped.
    */
-  showHookOutput?(text: Uint8Array | string): void
+  showHookOutput?(text: string): void
   /**
    * Waits until the events so far are on the screen, before a hook may write to it. It never waits
    * for a person.

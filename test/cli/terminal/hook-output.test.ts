@@ -2,12 +2,12 @@ import { expect, test } from '@jest/globals'
 import { captureOutput } from '@oclif/test'
 import { TerminalIo } from '../../../src/cli/terminal/terminal-io.js'
 
-test("each line of a hook gets its family's name, however its bytes arrive", async () => {
+test("each line of a hook gets its family's name, however its output is cut", async () => {
   const io = new TerminalIo(new AbortController().signal)
   const [a, b] = ['a', 'b'].map((family) => io.forFamily(family))
   const { stderr } = await captureOutput(
     async () => {
-      for (const byte of Buffer.from('grün\r\nopen')) a?.showHookOutput?.(Uint8Array.of(byte))
+      for (const letter of 'grün\r\nopen') a?.showHookOutput?.(letter)
       b?.showHookOutput?.('\x1b[31m1%\r2%\n')
       await io.endProgress()
     },

@@ -254,7 +254,7 @@ describe("a family's context", () => {
 
     expect(error.code).toBe('HOOK_FAILED')
     expect(printed.at(-1)).toBe('\n')
-    expect(printed).not.toContain('TEST')
+    expect(printed).not.toMatch(/TEST|\[secret]/)
     expect(printed.split('\n')).toEqual(
       expect.arrayContaining([
         'KUBECONFIG=/kube',
@@ -265,6 +265,19 @@ describe("a family's context", () => {
         'problem',
       ]),
     )
+  })
+
+  test("a hook's output is masked, and what was held back shows when the hook exits", async () => {
+    const password = new Secret('TEST-in-a-hook')
+    const family = await open({
+      'after-change': `set -x; PIN=app:${password.reveal()}; set +x; printf TEST-in`,
+    })
+    let printed = ''
+    family.io.showHookOutput = (text) => {
+      printed += text
+    }
+    await family.hooks.run('after-change', { region: EU, users: [], generation: 'g', isJob: false })
+    expect(printed).toBe('+ PIN=app:[secret]\n+ set +x\nTEST-in\n')
   })
 })
 
