@@ -191,7 +191,7 @@ describe('rotate admin', () => {
     expect((await getAdminPassword(world, { region: AP })).equals(ADMIN_PASSWORD)).toBe(true)
   })
 
-  test('that has half changed the admin leaves the second one to act, and finishes if run again', async () => {
+  test('that has half changed the admin leaves the second one to act, and the next one makes new passwords', async () => {
     const world = await rotatedWorld({ secondAdmin: 'existing' })
     world.calls.at({ name: 'setPassword', user: ADMIN }, 'partial')
     const paused = await startAdminRotation(world).result()
@@ -200,9 +200,14 @@ describe('rotate admin', () => {
     expect(await errorOf(getAdminPassword(world))).toMatchObject({ code: 'PASSWORD_UNKNOWN' })
     expect(await world.change('rotate')).toMatchObject({ outcome: 'done' })
 
-    const finished = await startAdminRotation(world).result()
-    expect(finished.status.desired?.id).toBe(paused.status.desired?.id)
+    const leaked = world.state(US, ADMIN_STATE)?.generations ?? []
+    await startAdminRotation(world).result()
     await expectRotated(world)
+    expect(leaked.map(({ id }) => id)).toContain(paused.status.desired?.id)
+    for (const password of leaked.flatMap(({ passwords }) => Object.values(passwords))) {
+      for (const admin of [ADMIN, SECOND_ADMIN])
+        expect(world.hsms.accept(admin, new Secret(password), US)).toBe(false)
+    }
     expect(failedLogins(world)).toBe(0)
   })
 
