@@ -104,13 +104,15 @@ export type Reason =
     >
   | Verbatim
 
-/** What a person must do or wait for before an action. */
+/** What a person must do, wait for or know before an action. */
 export type Precondition =
   | 'traffic-back'
   | 'network-checked'
   | 'secret-checked'
   | 'other-run-ended'
   | 'other-run-ended-or-killed'
+  | 'rotate-again'
+  | 'rotate-after-switch'
   | Named<'regions-usable' | 'applications-moved'>
   | Named<'keys-by-hand'>
   | Verbatim
@@ -193,6 +195,10 @@ function formatPrecondition(precondition: Exclude<Precondition, 'traffic-back'>)
       return 'If another run is still at work, wait until it has ended.'
     case 'other-run-ended-or-killed':
       return 'Wait for the other run, or take over if it was killed.'
+    case 'rotate-again':
+      return "If that change's password may have leaked, rotate again afterward."
+    case 'rotate-after-switch':
+      return "If that change's password may have leaked, rotate again once all applications have switched."
   }
   if ('text' in precondition) return precondition.text
   const names = formatList(precondition.names)
