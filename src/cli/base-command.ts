@@ -134,10 +134,7 @@ export abstract class BaseCommand extends Command {
   /** Returns this run's own command with some flags added. See `Io.rerun`. */
   protected rerun(added: FlagValues = {}): RerunResult {
     const name = this.commandName as CommandName
-    return buildRerun(
-      { name, declaredFlags: this.ctor.flags, argv: this.argv, tokens: this.#tokens },
-      added,
-    )
+    return buildRerun({ name, declaredFlags: this.ctor.flags, tokens: this.#tokens }, added)
   }
 
   /**

@@ -1,9 +1,14 @@
-import { existsSync } from 'node:fs'
 import { access, constants, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
-import { errnoOf, fileError, syncFolder, writeFileAtomically } from '../../core/os/files.js'
+import {
+  errnoOf,
+  fileError,
+  nearestExisting,
+  syncFolder,
+  writeFileAtomically,
+} from '../../core/os/files.js'
 import type { Secret } from '../../core/text/secret.js'
 import type { StateBackend, StateVersion } from './backend.js'
 import type { FileKey } from './file-key.js'
@@ -53,9 +58,7 @@ export class FileBackend implements StateBackend {
 
   requireWritable(): Promise<void> {
     return this.#inFolder('write', async (folder) => {
-      let existingFolder = folder
-      while (!existsSync(existingFolder)) existingFolder = dirname(existingFolder)
-      await access(existingFolder, constants.W_OK)
+      await access(nearestExisting(folder), constants.W_OK)
     })
   }
 

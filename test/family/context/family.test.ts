@@ -67,6 +67,13 @@ describe('password sources', () => {
     expect(JSON.stringify(error)).not.toContain('TEST')
   })
 
+  test('a missing file is named only if lockstep.yaml has its path, which no shell has expanded', async () => {
+    const source = parsePasswordSource(`file:${folder}/TEST/one`)
+    const { message } = await errorOf((await open()).readPassword(source, { label: 'it' }, US))
+    expect(message.endsWith(`no such file under ${folder}`)).toBe(true)
+    expect((await errorOf(read('file:keys/admin'))).message).toContain(`${folder}/keys/admin`)
+  })
+
   test("a user's PIN gives its password", async () => {
     expect(await read(`command:echo ${USER}:TEST-one`)).toBe('TEST-one')
   })

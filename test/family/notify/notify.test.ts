@@ -9,6 +9,7 @@ import { failureNotice, type NoticeView } from '../../../src/cli/views/command-r
 import { Message } from '../../../src/core/errors/errors.js'
 import { type Clock, systemClock } from '../../../src/core/io/clock.js'
 import { LockstepCommand } from '../../../src/core/steps/command.js'
+import { Secret } from '../../../src/core/text/secret.js'
 import { openFamily } from '../../../src/family/context/family.js'
 import { notify } from '../../../src/family/notify/notify.js'
 import type { FamilySettings } from '../../../src/family/settings/settings.js'
@@ -65,6 +66,16 @@ test("a topic's name gets one message, in the account of the family's role", asy
       attributes: { outcome: 'paused' },
     },
   ])
+})
+
+test('a known password is masked, also in the reason', async () => {
+  const [plain, ordinary] = ['TEST-in-a-line', 'test3fa9c1d2'].map((text) =>
+    new Secret(text).reveal(),
+  )
+  await send(['sns:ops'], { reason: `${ordinary} has leaked`, lines: [`It is ${plain}`] })
+  const sent = JSON.stringify(await readSnsMessages())
+  expect(sent).toContain('([secret] has leaked)')
+  expect(sent).not.toMatch(/TEST-|test3/)
 })
 
 test('a message on SNS begins with its lines, and its subject has as much of the reason as fits', async () => {
@@ -208,13 +219,14 @@ async function send(
     skip = [],
     clock = systemClock,
     reason,
-  }: { keys?: object; skip?: string[]; clock?: Clock; reason?: string } = {},
+    lines = ['<!channel>\u0007'],
+  }: { keys?: object; skip?: string[]; clock?: Clock; reason?: string; lines?: string[] } = {},
 ): Promise<string[]> {
   const io = new RecordingIo()
   await notify(
     openFamily(settingsWith({ notify: receivers, ...keys }), io, { services: { clock } }),
     { command: 'repair', reason, excluded: skipping(...skip).regions, isWatched: false },
-    { outcome: 'paused', code: 'WRITE_FAILED', lines: ['<!channel>\u0007'] },
+    { outcome: 'paused', code: 'WRITE_FAILED', lines },
   )
   return io.warnings
 }
