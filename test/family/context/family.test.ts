@@ -74,6 +74,25 @@ describe('password sources', () => {
     expect((await errorOf(read('file:keys/admin'))).message).toContain(`${folder}/keys/admin`)
   })
 
+  test.each([
+    'Unlocking...\nTEST-one-1\n',
+    `Vault is unlocked\r\n\r\n${USER}:TEST-one-1\r\n`,
+  ])('a new password is refused if a later line looks like one too (%#)', async (text) => {
+    await writeFile(join(folder, 'password'), text)
+    const error = await errorOf(read('file:password', { isNew: true }))
+    expect(error.message).toContain('a line after the first')
+    expect(JSON.stringify(error)).not.toContain('TEST')
+  })
+
+  test.each([
+    ['notes', true, 'login: app1\nhttps://hsm1.example\nops2@example.com\n2026-09-30\npayments'],
+    ['a repetition', true, 'TEST-one-1'],
+    ['an earlier password', false, 'TEST-two-2'],
+  ])('a password may be followed by %s (is new: %s)', async (_, isNew, lines) => {
+    await writeFile(join(folder, 'password'), `TEST-one-1\n${lines}\n`)
+    expect(await read('file:password', { isNew })).toBe('TEST-one-1')
+  })
+
   test("a user's PIN gives its password", async () => {
     expect(await read(`command:echo ${USER}:TEST-one`)).toBe('TEST-one')
   })
@@ -299,11 +318,11 @@ async function writeState(stateKey: string): Promise<void> {
 }
 
 /** Reads the user's password from a source, and returns it as plain text. */
-async function read(source: string): Promise<string> {
+async function read(source: string, { isNew = false } = {}): Promise<string> {
   const family = await open()
   const password = await family.readPassword(
     parsePasswordSource(source, folder),
-    { label: 'it', user: CREDENTIAL.user },
+    { label: 'it', user: CREDENTIAL.user, isNew },
     US,
   )
   return password.reveal()
