@@ -19,7 +19,7 @@ import { skipping } from '../harness/skip.js'
 import { tempFolders } from '../harness/temp-folder.js'
 import { A, EU, FIRST_PASSWORD, INACTIVE, STATE, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
-import { rotatedWorld, World } from '../world/world.js'
+import { MAX_READ_LAG_MS, rotatedWorld, World } from '../world/world.js'
 
 const CREDENTIAL = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
 const newFolder = tempFolders()
@@ -97,6 +97,20 @@ describe('password get', () => {
     world.cloud.secrets.setReadLag(EU, 4000)
     world.cloud.write(EU, STATE, stateText.reveal())
     expect((await get(world)).password.equals(CREDENTIAL.password)).toBe(true)
+  })
+
+  test('right after a rotation without a secret, it gives the new password, although reads lag', async () => {
+    const world = await rotatedWorld({ secrets: 'none' })
+    world.cloud.secrets.setReadLag(null, MAX_READ_LAG_MS)
+    await world.time.pass(MAX_READ_LAG_MS)
+    await world.change('rotate')
+    expect(world.hsms.accept(USER, (await get(world)).password, US)).toBe(true)
+  })
+
+  test("a rotation doesn't wait for reads that don't lag", async () => {
+    const world = new World({ secrets: 'none' })
+    await world.change('rotate')
+    expect(world.events.filter(({ type }) => type === 'wait-started')).toEqual([])
   })
 
   test("a hook that names another Region gets that Region's password", async () => {

@@ -56,6 +56,10 @@ export class FileBackend implements StateBackend {
     })
   }
 
+  async isLastWriteVisible(): Promise<boolean> {
+    return true
+  }
+
   requireWritable(): Promise<void> {
     return this.#inFolder('write', async (folder) => {
       await access(nearestExisting(folder), constants.W_OK)
