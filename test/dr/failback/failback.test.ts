@@ -4,7 +4,7 @@ import { errorOf } from '../../assertions/errors.js'
 import { commandsIn } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
 import { ADMIN_SECRET, AP, B, EU, INACTIVE, US, USER } from '../../world/layout.js'
-import { rotatedWorld } from '../../world/world.js'
+import { MAX_READ_LAG_MS, rotatedWorld } from '../../world/world.js'
 import {
   COLD,
   failBackToSource,
@@ -25,6 +25,15 @@ describe('dr failback', () => {
     expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
     expect([US, EU, AP].map((region) => world.acceptsPublished(region))).toEqual([true, true, true])
     expect(commandsIn(next)).toContain('lockstep rotate resume payments')
+  })
+
+  test('a failback right after the failover ends the outage, although reads lag', async () => {
+    const world = await rotatedWorld({ clusters: TWO_BY_TWO })
+    await world.time.pass(MINUTE)
+    world.cloud.secrets.setReadLag(null, MAX_READ_LAG_MS)
+    await failOverFromSource(world)
+    expect(await failBackToSource(world)).toMatchObject({ outcome: 'done', returned: [US] })
+    expect(world.state(EU)?.outages.at(-1)?.ended).not.toBeNull()
   })
 
   test('a failback to a Region that works sends no write, and needs no admin', async () => {
