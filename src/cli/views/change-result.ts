@@ -1,6 +1,7 @@
 // How a change of passwords has ended, worded for the last screen and for notifications.
 
 import { hasCode, type LockstepError } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
 import { summarizeUsers } from '../../core/model/hsm-user.js'
 import type { Step } from '../../core/steps/step.js'
 import { formatDay, formatList } from '../../core/text/format.js'
@@ -121,7 +122,7 @@ export function stepsToStart(result: CommandResult | ChangeResult): Step[] {
  * That person has stopped them, perhaps for an earlier run. After a pause, it leaves out the Regions
  * that have yet to change, since their applications would be in the way of a resume.
  */
-export function regionsToStartByHand(result: CommandResult | ChangeResult): string[] {
+export function regionsToStartByHand(result: CommandResult | ChangeResult): RegionName[] {
   if (!wasApplied(result)) return []
   const { plan, status, converged, error } = result
   const regions = status.regions

@@ -11,7 +11,7 @@ import type { FailoverResult } from '../../dr/failover/failover-result.js'
 import { type RemainingRegion, wasCold } from '../../dr/failover/remaining-region.js'
 import { FailoverCommand } from '../../family/next-step/widen-failovers.js'
 import type { Condition } from '../../family/regions/condition.js'
-import type { FailedResult } from '../../family/results/command-result.js'
+import type { CommandResult, FailedResult } from '../../family/results/command-result.js'
 import { isAboutKeys, readinessOf } from '../../family/results/findings.js'
 import { type Block, paragraphs, problem, warnings } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
@@ -98,6 +98,7 @@ export function failbackView(verbose = false): ResultView<FailbackResult> {
         ? [...warnOfStopped(change.status), errorProblem(error, error.remedy)]
         : problemsOf(otherFindings, next, verbose)
     },
+    firstSteps: (failbacks) => stepsToStartApplications(failbacks, regionsToStartAfterFailback),
     lastSteps: (failbacks) => followUpSteps(failbacks.flatMap(({ followUps }) => followUps)),
   }
 }
@@ -196,7 +197,10 @@ function stepsBeforeTraffic(
     ...narrowed.flatMap(({ regions, keySyncs }) =>
       regions.flatMap(({ region }) => keySyncs.get(region) ?? []),
     ),
-    ...stepsToStartApplications(narrowed.filter(({ isDryRun }) => !isDryRun)),
+    ...stepsToStartApplications(
+      narrowed.filter(({ isDryRun }) => !isDryRun),
+      regionsToStartAfterFailover,
+    ),
   ]
 }
 
@@ -206,19 +210,38 @@ function awaitsHsm({ next, keySyncs }: FailoverResult, region: RegionName): bool
   return keySyncs.has(region) && Array.isArray(start) && start.includes(region)
 }
 
+/** Returns the Regions whose applications a plan has told a person to stop, or to keep stopped. */
+function regionsToStartAfterFailover({ regions, changes }: FailoverResult): RegionName[] {
+  const byHand = changes.flatMap(regionsToStartByHand)
+  return regions
+    .filter((remaining) =>
+      wasCold(remaining) ? remaining.works : byHand.includes(remaining.region),
+    )
+    .map(({ region }) => region)
+}
+
 /**
- * Returns a step for each Region whose applications a plan has told a person to stop, or to keep
- * stopped. It names the families, since others on the same cluster may have a backup's password.
+ * Returns the Regions whose applications a plan has told a person to stop. A lost Region must stay
+ * stopped until it can take the traffic.
  */
-function stepsToStartApplications(failovers: readonly FailoverResult[]): Step[] {
-  const toStart = failovers.flatMap(({ family, regions, changes }) => {
-    const byHand = changes.flatMap(regionsToStartByHand)
-    return regions
-      .filter((remaining) =>
-        wasCold(remaining) ? remaining.works : byHand.includes(remaining.region),
-      )
-      .map(({ region }) => ({ family, region }))
-  })
+function regionsToStartAfterFailback(failback: FailbackResult): RegionName[] {
+  const { change, lost } = failback
+  const returned = returnedRegions(failback).map(({ region }) => region)
+  const byHand = change ? regionsToStartByHand(change) : []
+  return byHand.filter((name) => !lost.includes(name) || returned.includes(name))
+}
+
+/**
+ * Returns a step for each Region in which a person must start applications. It names the families,
+ * since hooks may have started some, and others on the same cluster may have an outdated password.
+ */
+function stepsToStartApplications<Result extends CommandResult>(
+  results: readonly Result[],
+  regionsOf: (result: Result) => readonly RegionName[],
+): Step[] {
+  const toStart = results.flatMap((result) =>
+    regionsOf(result).map((region) => ({ family: result.family, region })),
+  )
   return [...groupBy(toStart, ({ region }) => region)].map(([region, group]) => ({
     instruction: `Start any stopped applications of ${formatList(group.map(({ family }) => family))} in ${region} before it gets traffic`,
   }))
@@ -273,10 +296,14 @@ function cellsOfFailback(failback: FailbackResult): Text[] {
 
 /** Lists the Regions that have returned and can take the traffic. Empty if there are none. */
 function listReturned(failback: FailbackResult): string {
-  const regions = failback.regions.filter(
+  return listWorkingRegions({ regions: returnedRegions(failback) })
+}
+
+/** Returns the Regions that have returned, and have no unusable cluster. */
+function returnedRegions(failback: FailbackResult): FailbackResult['regions'] {
+  return failback.regions.filter(
     ({ region }) => failback.returned.includes(region) && !hasUnusableCluster(failback, region),
   )
-  return listWorkingRegions({ regions })
 }
 
 function hasUnusableCluster({ findings }: FailbackResult, name: string): boolean {

@@ -1,9 +1,12 @@
 import { describe, expect, test } from '@jest/globals'
+import { renderResults } from '../../../src/cli/views/command-result.js'
+import { failbackView } from '../../../src/cli/views/failover.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import { errorOf } from '../../assertions/errors.js'
-import { commandsIn } from '../../assertions/screens.js'
+import { commandsIn, textOf } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
 import { ADMIN_SECRET, AP, B, EU, INACTIVE, US, USER } from '../../world/layout.js'
+import { failBackOne } from '../../world/recovery.js'
 import { MAX_READ_LAG_MS, rotatedWorld } from '../../world/world.js'
 import {
   COLD,
@@ -34,6 +37,38 @@ describe('dr failback', () => {
     await failOverFromSource(world)
     expect(await failBackToSource(world)).toMatchObject({ outcome: 'done', returned: [US] })
     expect(world.state(EU)?.outages.at(-1)?.ended).not.toBeNull()
+  })
+
+  test.each([
+    ['without hooks', false, true, true],
+    ['for which nothing had to stop', false, false, false],
+    ['that after-change has started', true, true, false],
+  ])('a failback says whether a person must start a family %s', async (_, hooks, hasMissed, mustStart) => {
+    const world = await rotatedWorld({ hooks, clusters: TWO_BY_TWO })
+    if (hasMissed) await world.change('rotate', { skip: skipping(US) })
+    await failOverFromSource(world)
+    const screen = textOf(renderResults([await failBackToSource(world)], failbackView()))
+    expect(screen.includes(`start any stopped applications of payments in ${US}`)).toBe(mustStart)
+  })
+
+  test('without a secret, it says to start the standby too', async () => {
+    const world = await rotatedWorld({ secrets: 'none', clusters: TWO_BY_TWO })
+    await world.change('rotate', { skip: skipping(EU) })
+    await failOverFromSource(world)
+    const screen = textOf(renderResults([await failBackToSource(world)], failbackView()))
+    expect(screen).toContain(`start any stopped applications of payments in ${EU}`)
+  })
+
+  test("a failback that pauses for keys doesn't say to start the returning Region", async () => {
+    const world = await rotatedWorld({ clusters: TWO_BY_TWO })
+    await world.change('rotate', { skip: skipping(US) })
+    await failOverFromSource(world)
+    world.hsms.makeKey(B, 'new')
+    world.setLost(US, false)
+    const flags = { confirm: world.confirm, confirmKeys: async () => false }
+    const failback = await world.run((family) => failBackOne(family, flags))
+    expect(failback.outcome).toBe('paused')
+    expect(textOf(renderResults([failback], failbackView()))).not.toContain(`payments in ${US}`)
   })
 
   test('a failback to a Region that works sends no write, and needs no admin', async () => {
