@@ -1,12 +1,15 @@
-// The findings about gaps in a family's keys, which `check` and `keys sync` both show.
+// The findings about gaps in a family's keys, which several commands show.
 
 import { groupBy } from '../../core/collections.js'
 import { Listing, Message } from '../../core/errors/errors.js'
 import { formatCluster } from '../../core/model/cluster.js'
+import type { Credential } from '../../core/model/password.js'
 import { pluralize } from '../../core/text/format.js'
-import type { TokenKey } from '../../hsm/api/hsm-client.js'
+import type { TokenKey, UserListing } from '../../hsm/api/hsm-client.js'
+import { hasSeveralIds } from '../../hsm/users/listed-users.js'
 import { noKeysError } from '../logins/login.js'
 import type { Findings } from '../results/findings.js'
+import type { ClusterSettings } from '../settings/settings.js'
 import type { DifferentKey, KeyGap, MissingKey, UnsharedKey } from './compare-keys.js'
 import { formatKey } from './keys.js'
 
@@ -28,6 +31,31 @@ export function reportKeyGaps(findings: Findings, gaps: readonly KeyGap[]): void
     else if (gap.kind === 'keyless') findings.addError(noKeysError(gap.user.name, gap.to), 'error')
     else reportDifferent(findings, gap, keys)
   }
+}
+
+/**
+ * Adds a finding for each of these crypto users that has several IDs on a cluster's HSMs, and tells
+ * whether there is one. Keys belong to one ID, so the user lacks them on the other HSMs.
+ */
+export function reportSeveralIds(
+  findings: Findings,
+  cluster: ClusterSettings,
+  listings: readonly UserListing[],
+  credentials: readonly Credential[],
+): boolean {
+  const split = credentials.filter(
+    ({ user }) => user.type === 'CU' && hasSeveralIds(listings, user),
+  )
+  for (const { user } of split) {
+    const message = new Message(
+      `${user.name} has different IDs on the HSMs of ${formatCluster(cluster)}`,
+      'Keys belong to one ID, so applications find them on only some HSMs.',
+    )
+    const remedy =
+      'Give the user one ID: see "A re-created user may lose its keys" in docs/troubleshooting.md.'
+    findings.add('error', 'KEYS_MISSING', message, remedy)
+  }
+  return split.length > 0
 }
 
 /** Returns the line of a message that names these keys. */

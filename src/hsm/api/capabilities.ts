@@ -29,7 +29,7 @@ interface Capabilities {
   readonly copyReplacesPassword: boolean
   /**
    * Whether a quorum can approve a copy. For CMU, that is assumed, since AWS doesn't document it.
-   * `users sync` tries it, but a rotation doesn't rely on it.
+   * `users sync` tries it, and so does a change for a lost user, but a rotation doesn't rely on it.
    */
   readonly copyTakesApproval: boolean
   /** The names of AWS's commands, for plans and remedies. */

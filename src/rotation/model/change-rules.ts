@@ -27,8 +27,7 @@ interface ChangeRules {
    * - goes on despite a failed `before-change`, AWS credentials that end soon or can't be renewed,
    *   or a key that can't be shared.
    * - counts a stage that was undone as a success.
-   * - restores a lost user from another Region only if that has the first cluster to be set.
-   * - reports a crypto user that it has had to create, without listing that user's keys.
+   * - reports a crypto user that it has had to add, without listing that user's keys.
    * - doesn't report a new cluster, or one that has missed a rotation of the inactive user.
    */
   readonly isEmergency: boolean

@@ -45,12 +45,13 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
   })
 
-  test('a repair creates a lost user, as its plan says, since no copy can be signed', async () => {
+  test('a repair copies a lost user only if that can be signed, as its plan says', async () => {
     const world = await rotatedWorld({ ...SIGNED, utility })
     world.hsms.deleteUser(USER, EU)
     const { plan } = await world.change('repair')
-    expect(plan?.notes).toContainEqual(expect.objectContaining({ action: 'create-without-keys' }))
-    expect(world.calls.matching({ name: 'replicate' })).toEqual([])
+    const [action, copies] = utility === 'cmu' ? ['copy-from-clone', 1] : ['create-without-keys', 0]
+    expect(plan?.notes).toContainEqual(expect.objectContaining({ action }))
+    expect(world.calls.matching({ name: 'replicate' })).toHaveLength(copies)
     expect(world.acceptsPublished(EU)).toBe(true)
   })
 

@@ -1,13 +1,17 @@
-import { describe, expect, test } from '@jest/globals'
+import { describe, expect, jest, test } from '@jest/globals'
+import { checkFamily } from '../../../src/check/check-family.js'
+import { LockstepError } from '../../../src/core/errors/errors.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import type { CommandResult } from '../../../src/family/results/command-result.js'
 import { rotateIfDue } from '../../../src/rotation/schedule.js'
 import { commandsIn } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
-import { AP, B, EU, type Layout, US, USER } from '../../world/layout.js'
+import { ADMIN, AP, B, C, EU, type Layout, US, USER } from '../../world/layout.js'
 import { failBackOne, failOverOne } from '../../world/recovery.js'
+import { MemorySession } from '../../world/session.js'
 import { rotatedWorld, World } from '../../world/world.js'
 
+const UTILITIES = ['cmu', 'cloudhsm-cli'] as const
 const BATCH = 'app_batch'
 const US_CLUSTER = { region: US, hsms: 2 }
 const EU_CLUSTER = { region: EU, hsms: 2 }
@@ -44,64 +48,102 @@ async function lostIn(place: string, layout: Layout = {}): Promise<World> {
   return world
 }
 
+function failBack(world: World) {
+  return world.run((family) => failBackOne(family, { confirm: world.confirm }))
+}
+
 function failOverFromSource(world: World) {
   return world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
 }
 
-describe('with CMU, a user that a whole cluster has lost is copied', () => {
+describe.each(UTILITIES)('with %s, a user that a whole cluster has lost is copied', (utility) => {
   test.each([US, EU])('by a repair, which stops only %s', async (region) => {
-    const world = await lostIn(region)
+    const world = await lostIn(region, { utility })
     expect(summarize(world, await world.change('repair'))).toEqual(COPIED)
     expect(world.hooks).toEqual([`before-change ${region}`, `after-change ${region}`])
   })
 
   test.each([
-    'rotate',
-    'rollback',
-  ] as const)('by %s, if a clone is in the same stage', async (name) => {
-    const world = await lostIn(US, { settings: { stages: [[US, EU]] } })
-    world.hsms.lock(USER, EU)
+    ['rotate', US],
+    ['rotate', EU],
+    ['rollback', US],
+    ['rollback', EU],
+  ] as const)('by %s to %s, although no clone has that password yet', async (name, region) => {
+    const world = await lostIn(region, { utility })
     expect(summarize(world, await world.change(name))).toEqual(COPIED)
   })
 
-  test('to the source by a rotation without a secret', async () => {
-    const world = await lostIn(US, { secrets: 'none' })
+  test('from a clone in the same stage, on which the user is locked', async () => {
+    const world = await lostIn(US, { utility, settings: { stages: [[US, EU]] } })
+    world.hsms.lock(USER, EU)
     expect(summarize(world, await world.change('rotate'))).toEqual(COPIED)
+  })
+
+  test('to the source by a rotation without a secret', async () => {
+    const world = await lostIn(US, { utility, secrets: 'none' })
+    expect(summarize(world, await world.change('rotate'))).toEqual(COPIED)
+  })
+
+  test('by a job', async () => {
+    const everyMs = 86_400_000
+    const world = await lostIn(US, { utility, settings: { everyMs } })
+    await world.time.pass(everyMs)
+    const job = await world.run((family) => rotateIfDue(family, { confirm: world.confirm }))
+    expect(summarize(world, job)).toEqual(COPIED)
   })
 
   test.each([
     ['resume', EU],
     ['rollback', US],
   ] as const)('by the %s of a paused rotation, to %s', async (name, region) => {
-    const world = await rotatedWorld(CMU)
+    const world = await rotatedWorld({ ...CMU, utility })
     await world.change('rotate', { pauseBefore: EU })
     world.hsms.deleteUser(USER, region)
     expect(summarize(world, await world.change(name))).toEqual(COPIED)
   })
 
   test('by a failback, from a Region that it leaves alone', async () => {
-    const world = await lostIn(US)
+    const world = await lostIn(US, { utility })
     await failOverFromSource(world)
-    const result = await world.run((family) => failBackOne(family, { confirm: world.confirm }))
-    expect(summarize(world, result)).toEqual(COPIED)
+    expect(summarize(world, await failBack(world))).toEqual(COPIED)
     expect(world.calls.hsmWrites.filter(({ region }) => region === EU)).toEqual([])
   })
 
-  test('by a failover, from a clone in the same Region', async () => {
-    const world = await lostIn(B, { clusters: [US_CLUSTER, EU_CLUSTER, EU_CLUSTER] })
-    expect(summarize(world, await failOverFromSource(world))).toEqual(COPIED)
+  test.each([
+    ['in the same Region', EU],
+    ['in another Region that it repairs', AP],
+  ])('by a failover, from a clone %s', async (_, region) => {
+    const world = await lostIn(B, {
+      utility,
+      clusters: [US_CLUSTER, EU_CLUSTER, { region, hsms: 2 }],
+    })
+    world.hsms.lock(USER, C)
+    // With CloudHSM CLI, a failover warns of the keys instead of listing them.
+    const expected = utility === 'cmu' ? COPIED : { ...COPIED, outcome: 'partial', created: [EU] }
+    expect(summarize(world, await failOverFromSource(world))).toEqual(expected)
+    expect(world.calls.matching({ region: US })).toEqual([])
   })
 
-  test('after a killed repair has marked its password as unknown', async () => {
-    const world = await lostIn(EU)
-    world.calls.at({ name: 'replicate' }, 'kill-before')
+  test.each([
+    'kill-before',
+    'kill-after',
+  ] as const)('after a repair was killed at the copy (%s)', async (fault) => {
+    const world = await lostIn(EU, { utility })
+    world.calls.at({ name: 'replicate' }, fault)
     await world.startChange('repair').stopped()
-    expect(summarize(world, await world.change('repair', { takeOver: true }))).toEqual(COPIED)
+    const result = await world.change('repair', { takeOver: true })
+    expect(summarize(world, result)).toMatchObject({ outcome: 'done', ids: 1, works: true })
   })
 
-  test('from the clone that has accepted the password, and not from one that has another', async () => {
+  test('from a clone with a password that nobody knows', async () => {
+    const world = await lostIn(US, { utility })
+    world.hsms.setPassword(USER, new Secret('set-by-hand'), EU)
+    expect(summarize(world, await world.change('repair'))).toEqual(COPIED)
+  })
+
+  test('but rather from a clone that has accepted the password', async () => {
     const clusters = [US_CLUSTER, EU_CLUSTER, { region: AP, hsms: 2 }]
-    const world = await lostIn(US, { clusters })
+    const world = await lostIn(US, { utility, clusters })
     const other = new Secret('set-by-hand')
     world.hsms.setPassword(USER, other, EU)
     let hasSpread = false
@@ -112,38 +154,64 @@ describe('with CMU, a user that a whole cluster has lost is copied', () => {
     expect(hasSpread).toBe(false)
   })
 
-  test("from the clone's second HSM, if the first refuses the password", async () => {
-    const world = await lostIn(US)
-    world.hsms.setPassword(USER, new Secret('set-by-hand'), world.hsms.in(EU)[0]?.hsmId)
+  test("although the clone's AWS stops answering while applications are stopped", async () => {
+    const world = await lostIn(EU, { utility })
+    world.calls.at({ name: 'before-change' }, () => world.cloud.unreachable.add(US))
+    world.calls.latencyMs = ({ name }) => (name === 'before-change' ? 10_000 : 50)
+    const result = await world.change('repair')
+    expect(summarize(world, result)).toMatchObject({ created: [], ids: 1 })
+    expect(world.applicationsWork(EU)).toBe(true)
+  })
+
+  test('although an earlier stage has had to connect again', async () => {
+    const world = await lostIn(EU, { utility, settings: { stages: [[US], [EU]] } })
+    world.hsms.lock(USER, US)
+    world.calls.at({ name: 'setPassword', region: US }, 'drop-before')
     expect(summarize(world, await world.change('repair'))).toEqual(COPIED)
   })
 })
 
-describe('with CMU, a user that a whole cluster has lost is created and reported', () => {
-  test.each([
-    'rotate',
-    'rollback',
-  ] as const)('by %s, if no clone has that password yet', async (name) => {
-    const world = await lostIn(EU)
-    expect(summarize(world, await world.change(name))).toEqual(createdIn(EU, 'create-risking-keys'))
+describe.each(UTILITIES)('with %s, a lost user is created, and its Region runs', (utility) => {
+  function expectCreatedIn(world: World, region: string): void {
+    expect(world.calls.matching({ name: 'createUser', region })).not.toEqual([])
+    expect(world.applicationsWork(region)).toBe(true)
+  }
+
+  test('if the copy is refused', async () => {
+    const world = await lostIn(EU, { utility })
+    world.calls.at({ name: 'replicate' }, 'deny')
+    await world.change('repair')
+    expectCreatedIn(world, EU)
+  })
+
+  test('if the clone stops answering while applications are stopped', async () => {
+    const world = await lostIn(EU, { utility })
+    world.calls.at({ name: 'setPassword' }, () => world.hsms.setReachable(US, false))
+    await world.change('repair')
+    expectCreatedIn(world, EU)
+  })
+
+  test('if a clone that the change leaves alone refuses the admin', async () => {
+    const world = await lostIn(US, { utility })
+    await failOverFromSource(world)
+    world.hsms.setPassword(ADMIN, new Secret('of-the-backup'), EU)
+    expect((await failBack(world)).isOver).toBe(true)
+    expectCreatedIn(world, US)
+    expect(world.calls.matching({ name: 'login', user: ADMIN, region: EU })).toHaveLength(1)
   })
 
   test('by a failover whose only clone is lost', async () => {
-    const world = await lostIn(EU)
+    const world = await lostIn(EU, { utility })
     expect(summarize(world, await failOverFromSource(world))).toEqual(createdIn(EU))
     expect(world.calls.matching({ region: US })).toEqual([])
   })
+})
 
+describe('with CMU, a user that a whole cluster has lost is created and reported', () => {
   test('if the clone is skipped', async () => {
     const world = await lostIn(EU)
     const result = await world.change('repair', { skip: skipping(US) })
     expect(summarize(world, result)).toEqual(createdIn(EU))
-  })
-
-  test('if the clone turns out to have another password', async () => {
-    const world = await lostIn(US)
-    world.hsms.setPassword(USER, new Secret('set-by-hand'), EU)
-    expect(summarize(world, await world.change('repair'))).toEqual(createdIn(US, 'copy-from-clone'))
   })
 
   test('if another user has its ID', async () => {
@@ -155,12 +223,6 @@ describe('with CMU, a user that a whole cluster has lost is created and reported
     }
     expect(summarize(world, await world.change('repair'))).toEqual(createdIn(EU))
     expect(world.hsms.in(EU).every(({ hsm }) => hsm.findByName('other'))).toBe(true)
-  })
-
-  test('if applications use it, but the state has never verified it', async () => {
-    const world = new World(CMU)
-    world.hsms.deleteUser(USER, EU)
-    expect(summarize(world, await world.change('repair'))).toEqual(createdIn(EU))
   })
 
   test('if syncUser is refused', async () => {
@@ -192,6 +254,7 @@ describe('with CMU, a user that a whole cluster has lost is created and reported
 
   test('although createUser got no answer', async () => {
     const world = await lostIn(EU)
+    world.calls.at({ name: 'replicate' }, 'deny', 'always')
     world.calls.at({ name: 'createUser' }, 'drop-after')
     expect(summarize(world, await world.change('rotate')).created).toEqual([EU])
   })
@@ -209,13 +272,95 @@ test('with CMU, a user that only the first HSM has lost is copied from the secon
   expect(summarize(world, await world.change('rotate'))).toEqual({ ...COPIED, planned: ['copy'] })
 })
 
+test('with CMU, a copy to a cluster that never had the user is reported, but not as a creation', async () => {
+  const world = new World(CMU)
+  world.hsms.deleteUser(USER, EU)
+  const result = await world.change('repair')
+  expect(summarize(world, result)).toEqual({ ...COPIED, outcome: 'partial', created: [EU] })
+  expect(result.findings[0]?.message.headline).toContain('copied')
+})
+
+describe('with CMU and a quorum, a user that one HSM has lost', () => {
+  async function lostOnOneHsm(layout: Layout = { quorum: 2 }): Promise<World> {
+    const world = await rotatedWorld({ ...CMU, ...layout })
+    world.hsms.deleteUser(USER, world.hsms.in(EU)[1]?.hsmId)
+    return world
+  }
+
+  test('is copied', async () => {
+    const world = await lostOnOneHsm()
+    const result = await world.change('repair')
+    expect(summarize(world, result)).toEqual({ ...COPIED, planned: ['copy-with-quorum'] })
+    expect((await world.run((family) => checkFamily(family))).state).toBe('ready')
+  })
+
+  test('is created if a copy needs more approvers than the family has', async () => {
+    const world = await lostOnOneHsm({
+      clusters: [US_CLUSTER, { ...EU_CLUSTER, cloningQuorum: 2 }],
+    })
+    const result = await world.change('repair')
+    expect(summarize(world, result)).toMatchObject({ outcome: 'partial', ids: 2, works: true })
+  })
+
+  test('is created if the copy is refused, and no command is done while it has two IDs', async () => {
+    const world = await lostOnOneHsm()
+    world.calls.at({ name: 'replicate' }, 'deny', 'always')
+    const reported = { findings: [expect.objectContaining({ code: 'KEYS_MISSING', region: EU })] }
+    for (const name of ['repair', 'rotate'] as const)
+      expect(await world.change(name)).toMatchObject({ outcome: 'partial', ...reported })
+    expect(world.applicationsWork(EU)).toBe(true)
+    expect((await world.run((family) => checkFamily(family))).state).toBe('not-ready')
+    expect(await failOverFromSource(world)).toMatchObject({
+      outcome: 'partial',
+      regions: [{ region: EU, works: true }],
+    })
+  })
+})
+
+describe('with CloudHSM CLI, a lost user', () => {
+  const CLI: Layout = { ...CMU, utility: 'cloudhsm-cli' }
+
+  test('is copied again if only some HSMs have taken the copy', async () => {
+    const world = await lostIn(EU, CLI)
+    world.calls.at({ name: 'replicate' }, 'partial')
+    expect(summarize(world, await world.change('repair'))).toEqual(COPIED)
+  })
+
+  test('is created if the utility is too old to copy', async () => {
+    const world = await lostIn(EU, CLI)
+    const tooOld = new LockstepError('UTILITY_FAILED', 'user replicate needs a newer version')
+    using _ = jest.spyOn(MemorySession.prototype, 'replicate').mockRejectedValue(tooOld)
+    expect(summarize(world, await world.change('repair'))).toMatchObject({ ids: 2, works: true })
+  })
+
+  test.each([
+    ['never had it', 'create-without-keys', false],
+    ['had it', 'copy-from-clone', true],
+  ])('on a cluster with users of its own, that %s, gets %s', async (_, action, hadUser) => {
+    const world = new World({ ...CLI, users: [USER, BATCH, 'own'] })
+    world.settings = {
+      ...world.settings,
+      users: [
+        { type: 'CU', name: USER },
+        { type: 'CU', name: BATCH },
+      ],
+    }
+    if (hadUser) await world.change('repair')
+    world.hsms.deleteUser('own', US)
+    world.hsms.deleteUser(USER, EU)
+    world.calls.all.length = 0
+    expect(summarize(world, await world.change('repair')).planned).toEqual([action])
+    expect(world.calls.matching({ name: 'replicate' })).toHaveLength(Number(hadUser))
+  })
+})
+
 test('the first creation of a user that applications have never had is no finding', async () => {
   const world = new World({ ...CMU, secrets: 'empty', hooks: false })
   world.hsms.deleteUser(USER, US)
   expect(await world.change('rotate')).toMatchObject({ outcome: 'done', findings: [] })
 })
 
-describe('with CloudHSM CLI, a repair that creates the user', () => {
+describe('with CloudHSM CLI, a repair that brings the user back', () => {
   test("isn't done if only a clone has that user's keys", async () => {
     const world = await rotatedWorld({ clusters: [US_CLUSTER, EU_CLUSTER] })
     world.hsms.makeKey(US, 'signing')
@@ -239,21 +384,9 @@ describe('with CloudHSM CLI, a repair that creates the user', () => {
   })
 })
 
-test('a job leaves a lost user to a repair, which can still copy it', async () => {
-  const everyMs = 86_400_000
-  const world = await rotatedWorld({ ...CMU, settings: { everyMs } })
-  await world.time.pass(everyMs)
-  world.applications.stop(EU)
-  world.hsms.deleteUser(USER, EU)
-  const job = await world.run((family) => rotateIfDue(family, { confirm: world.confirm }))
-  expect(job.outcome).toBe('blocked')
-  expect(commandsIn(job.next)).toEqual(['lockstep repair payments'])
-  expect(summarize(world, await world.change('repair'))).toEqual(COPIED)
-})
-
 test.each([
   ['is new', ['create', 'create'], 0, [US, EU]],
-  ['is lost on one cluster', ['create-without-keys'], 0, [EU]],
+  ['is lost on one cluster', ['copy-from-clone'], 0, [EU]],
   ['was used, and is lost everywhere', ['create-without-keys', 'create-without-keys'], 2, [US, EU]],
 ])('if the second alternating user %s, the plan says %j', async (_, planned, rotations, lacking) => {
   const world = new World({ ...CMU, utility: 'cloudhsm-cli', alternate: true })
