@@ -14,10 +14,12 @@ import { verifyUser } from '../../src/users/verify-user.js'
 import { errorOf } from '../assertions/errors.js'
 import { again, commandsIn, stepText } from '../assertions/screens.js'
 import {
+  A,
   ADMIN,
   ADMIN_PASSWORD,
   AP,
   B,
+  C,
   EU,
   FIRST_PASSWORD,
   type Layout,
@@ -58,6 +60,18 @@ describe('a user who is missing or locked', () => {
     world.hsms.lock(BATCH.name, US_1)
     world.hsms.setReachable(EU, false)
     expect(await listedCommands(world)).toEqual([`${UNLOCK} --to ${US_1}`])
+  })
+
+  test('with CloudHSM CLI, a cluster that partly has it gets no sync, which would overwrite it', async () => {
+    const world = newWorld({ utility: 'cloudhsm-cli' })
+    world.hsms.deleteUser(BATCH.name, US_1)
+    expect(await listedCommands(world)).toEqual([
+      `user create --username app_batch --role crypto-user --cluster-id ${A}`,
+    ])
+    world.hsms.deleteUser(BATCH.name, US)
+    world.hsms.add(B)
+    world.hsms.deleteUser(BATCH.name, EU_1)
+    expect(await listedCommands(world)).toEqual([`${SYNC} --from ${C} --to ${A}`])
   })
 
   test('it is copied from its own cluster, since a clone may have another password', async () => {
