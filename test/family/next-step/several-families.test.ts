@@ -8,6 +8,7 @@ import { getOrCreate } from '../../../src/core/collections.js'
 import { stepsOfWorstFamily } from '../../../src/family/next-step/several-families.js'
 import { readStatus } from '../../../src/status/status-report.js'
 import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
+import { skipping } from '../../harness/skip.js'
 import { AP, C, EU, FIRST_PASSWORD, US, USER } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
 import { rotatedWorld, type World } from '../../world/world.js'
@@ -44,6 +45,7 @@ const SITUATIONS = {
   ...CAN_WAIT,
   ...URGENT,
   healthy: [WARM],
+  behind: [[...WARM, ...COLD], (world) => world.change('rotate', { skip: skipping(AP) })],
   'paused, with a key missing': [
     WARM,
     (world) => world.change('rotate', { pauseBefore: EU }),
@@ -110,6 +112,16 @@ describe.each(['status', 'check'] as const)('%s', (command) => {
     }
     expect(await orderOf(names)).toBe('abcde')
     expect(await orderOf(names.toReversed())).toBe('edcba')
+  })
+
+  test("lists every family's repair, if the worst family's step is one", async () => {
+    for (const worst of ['behind', 'refused'] as const) {
+      const commands = commandsIn(await screenOf('behind', 'healthy', worst))
+      expect(commands).toEqual(expect.arrayContaining(['lockstep repair a', 'lockstep repair c']))
+    }
+    expect(commandsIn(await screenOf('behind', 'stopped by a hook'))).not.toContain(
+      'lockstep repair a',
+    )
   })
 
   test('resumes all only while no family is failed over', async () => {
