@@ -19,6 +19,8 @@ interface PooledSession {
   readonly role: SessionRole
   readonly targets: readonly Target[]
   readonly session: Promise<HsmSession>
+  /** Ends the wait for a session that is still connecting. */
+  readonly giveUp: AbortController
 }
 
 /**
@@ -42,7 +44,11 @@ export class SessionPool {
    * until `closeBroken` or `close` is called.
    */
   get(role: SessionRole, targets: readonly Target[]): Promise<HsmSession> {
-    const open = () => ({ role, targets, session: this.client.open(targets, this.io.signal) })
+    const open = (): PooledSession => {
+      const giveUp = new AbortController()
+      const signal = AbortSignal.any([this.io.signal, giveUp.signal])
+      return { role, targets, session: this.client.open(targets, signal), giveUp }
+    }
     return getOrCreate(this.#sessions, JSON.stringify([role, targets]), open).session
   }
 
@@ -63,6 +69,7 @@ export class SessionPool {
       .filter(([, { targets }]) => targets.some(({ clusterId }) => ids.includes(clusterId)))
       .map(async ([key, pooled]) => {
         if (await isResponsive(pooled, clock)) return false
+        pooled.giveUp.abort()
         await this.#close(key)
         return true
       })

@@ -3,11 +3,58 @@ import { HookFailure } from '../../../src/family/context/hooks.js'
 import { isHook } from '../../world/calls.js'
 import { change } from '../../world/changes.js'
 import { TWO_REGIONS } from '../../world/each-call.js'
-import { EU, type Layout, STATE, US, USER } from '../../world/layout.js'
+import { AP, EU, type Layout, STATE, US, USER } from '../../world/layout.js'
 import { rotatedWorld, World } from '../../world/world.js'
 
 const MINUTE = 60_000
 const HOOKS: Layout = { ...TWO_REGIONS, hooks: true }
+
+describe('after a hook has failed, another Region counts as working', () => {
+  /** Rotates until `after-change` fails in a Region, and lets something happen during that hook. */
+  async function failHookIn(region: string, event = (_: World) => {}, layout: Layout = {}) {
+    const world = await rotatedWorld({ hooks: true, ...layout })
+    world.calls.at({ name: 'after-change', region }, () => event(world))
+    world.calls.failAfterChange(region)
+    const result = await world.change('rotate')
+    expect(result.error?.code).toBe('HOOK_FAILED')
+    const hookEndedAt = world.calls.matching({ name: 'after-change' }).at(-1)?.sentAt ?? 0
+    return { world, working: result.working, afterHookMs: world.time.now() - hookEndedAt }
+  }
+
+  test.each([0, MINUTE])('if it still accepts a login (bake-time %d ms)', async (bakeTimeMs) => {
+    const { working } = await failHookIn(EU, undefined, { settings: { bakeTimeMs } })
+    expect(working).toEqual([US, AP])
+  })
+
+  test.each([
+    [AP, US],
+    [US, AP],
+  ])('but not %s, once an application has locked its user there', async (locked, other) => {
+    const { working } = await failHookIn(EU, (world) => world.hsms.lock(USER, locked))
+    expect(working).toEqual([other])
+  })
+
+  test("but not if it has fallen silent, for which the run doesn't wait", async () => {
+    const { working, afterHookMs } = await failHookIn(US, (world) =>
+      world.processes.at(-1)?.dropConnections(true),
+    )
+    expect(working).toEqual([])
+    expect(afterHookMs).toBeLessThan(10_000)
+  })
+
+  test('but gets no login if the run may have lost its lease there', async () => {
+    const { world } = await failHookIn(US, (world) => {
+      world.calls.at(
+        { name: 'after-change' },
+        () => world.calls.at({ secret: STATE, region: EU }, 'deny', 'always'),
+        2,
+      )
+    })
+    const hookAt = world.calls.matching({ name: 'after-change' })[0]?.sentAt ?? 0
+    const logins = world.calls.matching({ name: 'login', region: EU })
+    expect(logins.filter(({ sentAt }) => sentAt > hookAt)).toEqual([])
+  })
+})
 
 describe("if one Region of a stage can't confirm its lease", () => {
   async function rotateAndDenyStateAt(hook: string): Promise<World> {
