@@ -486,6 +486,52 @@ describe('if CreateHsm fails, a start', () => {
   })
 })
 
+describe('with alternating users, every failover looks at the keys of a cluster that was cold', () => {
+  /** Returns a world whose applications have `INACTIVE`, which has a key that it hasn't shared. */
+  async function failedOverWorld(): Promise<World> {
+    const keys = [
+      { label: 'old', owner: USER },
+      { label: 'own', owner: INACTIVE },
+    ]
+    const world = await rotatedWorld({ ...COLD, alternate: true, keys })
+    await startFailover(world).result()
+    return world
+  }
+
+  test("and isn't done until the applications' user has them", async () => {
+    const world = await failedOverWorld()
+    world.hsms.makeKey(EU, 'master', { owner: 'custodian', sharedWith: [USER] })
+    const repeated = await startFailover(world).result()
+    expect(repeated).toMatchObject({ outcome: 'partial', regions: [{ works: true }] })
+    expect(JSON.stringify(repeated.findings)).toContain('master')
+    world.hsms.shareKeys([USER, INACTIVE], EU)
+    expect((await startFailover(world).result()).outcome).toBe('done')
+  })
+
+  test('and names the sync that shares those of the inactive user', async () => {
+    const world = await failedOverWorld()
+    world.hsms.makeKey(EU, 'late', { owner: USER })
+    const { next } = await startFailover(world).result()
+    expect(commandsIn(next)).toEqual([`lockstep keys sync payments --from ${EU} --to ${EU}`])
+  })
+
+  test("and isn't done if it can't list the inactive user's keys", async () => {
+    const world = await failedOverWorld()
+    world.hsms.lock(USER, EU)
+    expect(await startFailover(world).result()).toMatchObject({
+      outcome: 'partial',
+      regions: [{ works: true }],
+    })
+  })
+
+  test('but says nothing of a key that only the inactive user lacks', async () => {
+    const world = await failedOverWorld()
+    const { outcome, findings } = await startFailover(world).result()
+    expect(outcome).toBe('done')
+    expect(findings.map(({ code }) => code)).not.toContain('KEYS_MISSING')
+  })
+})
+
 describe('an alternating user that a failover has to create', () => {
   async function withOldBackup(layout: Layout = {}): Promise<World> {
     const world = await rotatedWorld({ ...COLD, alternate: true, hooks: true, ...layout })
