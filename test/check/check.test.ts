@@ -385,6 +385,37 @@ describe('readiness', () => {
     expect(summary(await check(world))).toEqual(['not-ready', `error KEYS_MISSING ${EU}`])
   })
 
+  test.each([
+    true,
+    false,
+  ])("another user's public key counts only if its private half is shared (owners shown: %s)", async (sharedUserSeesUsers) => {
+    const world = await rotatedWorld({ switches: { sharedUserSeesUsers } })
+    const pair = { owner: 'tenant', isPair: true }
+    world.hsms.makeKey(US, 'unrelated', pair)
+    for (const region of [US, EU, AP])
+      world.hsms.makeKey(region, 'jws', { ...pair, sharedWith: [USER] })
+    expect(summary(await check(world))).toEqual(['ready'])
+    for (const { hsm } of world.hsms.in(EU))
+      for (const [reference, { attributes }] of hsm.keys)
+        if (attributes['class'] === 'public-key') hsm.keys.delete(reference)
+    expect(summary(await check(world))).toEqual(['not-ready', `error KEYS_MISSING ${EU}`])
+  })
+
+  test.each([
+    [['hsm2m.medium'], 'hsm1.medium', ['unknown', `unknown NOT_CHECKED ${EU}`]],
+    [['hsm1.medium', 'hsm2m.medium'], 'hsm1.medium', ['ready']],
+    [['hsm2m.medium'], 'hsm2m.medium', ['ready']],
+  ])('beside running clusters of %j, a cold %s is %j', async (runningTypes, hsmType, expected) => {
+    const running = runningTypes.map((type, index) => ({
+      region: index ? AP : US,
+      hsms: 1,
+      hsmType: type,
+    }))
+    const world = await rotatedWorld({ clusters: [...running, { region: EU, hsms: 0, hsmType }] })
+    expect(summary(await check(world))).toEqual(expected)
+    expect((await world.change('repair')).outcome).toBe('done')
+  })
+
   test('a check finds a pair without its public key, and JSON names every missing key', async () => {
     const world = await rotatedWorld({ keys: [{ label: 'signing', owner: USER, count: 40 }] })
     for (const { hsm } of world.hsms.in(EU))

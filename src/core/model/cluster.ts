@@ -203,3 +203,8 @@ export function hsmIdsOf(
 ): HsmId[] {
   return holders.flatMap(({ hsms }) => hsms).map(({ hsmId }) => hsmId)
 }
+
+/** Tells whether a cluster is an hsm1.medium, the first type, which AWS no longer supports. */
+export function isHsm1({ hsmType }: Pick<Cluster, 'hsmType'>): boolean {
+  return hsmType.startsWith('hsm1')
+}

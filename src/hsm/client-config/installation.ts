@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { LockstepError } from '../../core/errors/errors.js'
-import { type Cluster, formatCluster } from '../../core/model/cluster.js'
+import { type Cluster, formatCluster, isHsm1 } from '../../core/model/cluster.js'
 import type { UtilityName } from '../../core/model/utility.js'
 
 /** The settings of lockstep.yaml that choose this host's utility, and locate its files. */
@@ -71,7 +71,7 @@ export function chooseUtility(
   { utility }: Installation,
   clusters: readonly Cluster[],
 ): UtilityName {
-  const newerCluster = clusters.find(({ hsmType }) => !hsmType.startsWith('hsm1'))
+  const newerCluster = clusters.find((cluster) => !isHsm1(cluster))
   if (newerCluster && utility === 'cmu') {
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
