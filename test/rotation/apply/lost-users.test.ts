@@ -177,9 +177,9 @@ describe.each(UTILITIES)('with %s, a lost user is created, and its Region runs',
     expect(world.applicationsWork(region)).toBe(true)
   }
 
-  test('if the copy is refused', async () => {
+  test('if every copy is refused', async () => {
     const world = await lostIn(EU, { utility })
-    world.calls.at({ name: 'replicate' }, 'deny')
+    world.calls.at({ name: 'replicate' }, 'deny', 'always')
     await world.change('repair')
     expectCreatedIn(world, EU)
   })
@@ -272,6 +272,17 @@ test('with CMU, a user that only the first HSM has lost is copied from the secon
   expect(summarize(world, await world.change('rotate'))).toEqual({ ...COPIED, planned: ['copy'] })
 })
 
+test.each([
+  [1, { outcome: 'done', ids: 1 }],
+  ['always', { outcome: 'partial', ids: 2 }],
+] as const)("with CMU, one HSM's lost user is created only after a second refusal (%s)", async (nth, expected) => {
+  const world = await rotatedWorld(CMU)
+  world.hsms.deleteUser(USER, world.hsms.in(US)[0]?.hsmId)
+  world.calls.at({ name: 'replicate' }, 'deny', nth)
+  expect(summarize(world, await world.change('rotate'))).toMatchObject(expected)
+  expect(world.applicationsWork(US)).toBe(true)
+})
+
 test('with CMU, a copy to a cluster that never had the user is reported, but not as a creation', async () => {
   const world = new World(CMU)
   world.hsms.deleteUser(USER, EU)
@@ -290,7 +301,7 @@ describe('with CMU and a quorum, a user that one HSM has lost', () => {
   test('is copied', async () => {
     const world = await lostOnOneHsm()
     const result = await world.change('repair')
-    expect(summarize(world, result)).toEqual({ ...COPIED, planned: ['copy-with-quorum'] })
+    expect(summarize(world, result)).toEqual({ ...COPIED, planned: ['copy'] })
     expect((await world.run((family) => checkFamily(family))).state).toBe('ready')
   })
 
@@ -300,6 +311,7 @@ describe('with CMU and a quorum, a user that one HSM has lost', () => {
     })
     const result = await world.change('repair')
     expect(summarize(world, result)).toMatchObject({ outcome: 'partial', ids: 2, works: true })
+    expect(JSON.stringify(world.events)).toContain("can't copy a lost user")
   })
 
   test('is created if the copy is refused, and no command is done while it has two IDs', async () => {
