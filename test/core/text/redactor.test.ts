@@ -77,6 +77,12 @@ describe('a stream', () => {
     }
   })
 
+  test('masks such a value in the trace of set -x too', () => {
+    expect(show("::add-mask::TEST-it's\n", String.raw`+ : 'TEST-it'\''s'`, '\n').join('')).toBe(
+      "::add-mask::[secret]\n+ : '[secret]'\n",
+    )
+  })
+
   test('masks nothing after an ::add-mask:: without a value', () => {
     const text = '::add-mask::\n::add-mask:: \nthe next line\n'
     expect(show(text)).toEqual([text])

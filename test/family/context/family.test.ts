@@ -85,7 +85,11 @@ describe('password sources', () => {
   })
 
   test.each([
-    ['notes', true, 'login: app1\nhttps://hsm1.example\nops2@example.com\n2026-09-30\npayments'],
+    [
+      'notes',
+      true,
+      'login: app1\nhttps://hsm1.example\nOps2@Example.COM\nhsm1.example.com\n2026-09-30\npayments',
+    ],
     ['a repetition', true, 'TEST-one-1'],
     ['an earlier password', false, 'TEST-two-2'],
   ])('a password may be followed by %s (is new: %s)', async (_, isNew, lines) => {
