@@ -414,6 +414,13 @@ describe('readiness', () => {
     const world = await rotatedWorld({ clusters: [...running, { region: EU, hsms: 0, hsmType }] })
     expect(summary(await check(world))).toEqual(expected)
     expect((await world.change('repair')).outcome).toBe('done')
+    // Without the source, its type is unknown. A failover tries the cold cluster in any case.
+    world.setLost(US)
+    expect(summary(await check(world))).not.toContain(`unknown NOT_CHECKED ${EU}`)
+    await world.run((family) =>
+      failOverOne(family, { lost: [US], start: [EU], confirm: world.confirm }),
+    )
+    expect(world.acceptsPublished(EU)).toBe(true)
   })
 
   test('a check finds a pair without its public key, and JSON names every missing key', async () => {

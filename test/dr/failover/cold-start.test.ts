@@ -515,13 +515,29 @@ describe('with alternating users, every failover looks at the keys of a cluster 
     expect(commandsIn(next)).toEqual([`lockstep keys sync payments --from ${EU} --to ${EU}`])
   })
 
-  test("and isn't done if it can't list the inactive user's keys", async () => {
+  test.each<[string, string, (world: World) => void]>([
+    ['is locked', 'done', (world) => world.hsms.lock(USER, EU)],
+    [
+      'gets no answer',
+      'partial',
+      (world) => world.calls.at({ name: 'login', user: USER }, 'drop-before'),
+    ],
+  ])('and offers the Region if the inactive user %s (%s)', async (_, outcome, fault) => {
     const world = await failedOverWorld()
-    world.hsms.lock(USER, EU)
+    fault(world)
     expect(await startFailover(world).result()).toMatchObject({
-      outcome: 'partial',
+      outcome,
       regions: [{ works: true }],
     })
+  })
+
+  test("and isn't done while the inactive user still has the backup's password", async () => {
+    const keys = [{ label: 'own', owner: INACTIVE }]
+    const world = await rotatedWorld({ ...COLD, alternate: true, keys })
+    world.calls.at({ name: 'setPassword', user: USER }, 'deny', 'always')
+    world.cloud.onHsmChanged = () => world.hsms.lock(USER, B)
+    await startFailover(world).result()
+    expect((await startFailover(world, { start: [] }).result()).outcome).toBe('partial')
   })
 
   test('but says nothing of a key that only the inactive user lacks', async () => {
