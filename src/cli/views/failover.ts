@@ -228,7 +228,9 @@ function regionsToStartAfterFailback(failback: FailbackResult): RegionName[] {
   const { change, lost } = failback
   const returned = returnedRegions(failback).map(({ region }) => region)
   const byHand = change ? regionsToStartByHand(change) : []
-  return byHand.filter((name) => !lost.includes(name) || returned.includes(name))
+  return byHand.filter((name) =>
+    lost.includes(name) ? returned.includes(name) : change?.converged.includes(name),
+  )
 }
 
 /**

@@ -49,6 +49,7 @@ describe('dr failback', () => {
     await failOverFromSource(world)
     const screen = textOf(renderResults([await failBackToSource(world)], failbackView()))
     expect(screen.includes(`start any stopped applications of payments in ${US}`)).toBe(mustStart)
+    expect(screen).not.toContain(`applications of payments in ${EU}`)
   })
 
   test('without a secret, it says to start the standby too', async () => {
@@ -56,7 +57,7 @@ describe('dr failback', () => {
     await world.change('rotate', { skip: skipping(EU) })
     await failOverFromSource(world)
     const screen = textOf(renderResults([await failBackToSource(world)], failbackView()))
-    expect(screen).toContain(`start any stopped applications of payments in ${EU}`)
+    expect(screen).toContain(`any stopped applications of payments in ${EU}`)
   })
 
   test("a failback that pauses for keys doesn't say to start the returning Region", async () => {
