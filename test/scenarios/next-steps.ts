@@ -120,7 +120,7 @@ function nextStepOf(result: Claims | Error | null): Step | null {
 function chooseStep(scenario: Scenario, { next, after }: Screen): PastedCommand | null {
   const { checker, random, log } = scenario
   for (const row of stepText(next).split('\n')) log.add(`    | ${row}`)
-  const isAfterHelp = actAsKeyOwner(scenario, next)
+  const isAfterHelp = actAsKeyOwner(scenario, next) || giveUsersOneId(scenario, next)
   if (next?.alternative?.alternative) checker.fail(10, 'a step has more than two commands')
   const choices = [next ?? [], next?.alternative ?? []].flat()
   const steps = choices.flatMap(({ instruction, command }): PastedCommand | [] => {
@@ -133,6 +133,17 @@ function chooseStep(scenario: Scenario, { next, after }: Screen): PastedCommand 
     return line === null || isFalse || isFutile(scenario, line, after) ? [] : { line, isAfterHelp }
   })
   return (random.chance(0.7) ? steps[0] : steps.at(-1)) ?? null
+}
+
+/** Exception "two-ids": if a step asks for that, a person gives each user one ID in each cluster. */
+function giveUsersOneId({ world, log }: Scenario, next: Step | null): boolean {
+  if (!next?.instruction.includes('Give the user one ID')) return false
+  log.add('a person gives each user one ID')
+  for (const { name } of world.settings.users) {
+    const id = Math.max(...world.hsms.all.map(({ hsm }) => hsm.nextId()))
+    for (const { hsm } of world.hsms.all) Object.assign(hsm.findByName(name) ?? {}, { id })
+  }
+  return true
 }
 
 /**

@@ -257,10 +257,13 @@ async function requireWorksAlone(scenario: Scenario, region: string): Promise<vo
     .filter(({ clusterId }) => !world.hsms.hasKey(USER, clusterId))
   for (const { clusterId } of scenario.hasKeys ? keyless : [])
     world.hsms.makeKey(clusterId, 'spare', { sharedWith: names.slice(1) })
-  const countCreations = () => world.calls.matching({ name: 'createUser', region }).length
+  // With CMU, `replicate` also copies passwords, and a failover vouches for a user that it has copied.
+  const creations = layout.utility === 'cmu' ? ['createUser'] : ['createUser', 'replicate']
+  const countCreations = () =>
+    creations.flatMap((name) => world.calls.matching({ name, region })).length
   const creationsBefore = countCreations()
   let claims = await runWithRemedies(scenario, { command, skip })
-  // A failover doesn't vouch for a user that it has had to create. The next one must find that the
+  // A failover doesn't vouch for a user that it has had to add. The next one must find that the
   // Region works, without any further repair.
   if (
     command === 'failover' &&

@@ -11,7 +11,7 @@ const FAILOVER_EFFECTS = 'That puts scheduled rotations on hold, and --out FILE 
 const SENTENCES = {
   // Repairs
   'needs-repair': 'Repair the family:',
-  'password-refused': 'Repair the family, which also unlocks or creates the user:',
+  'password-refused': 'Repair the family, which also unlocks or restores the user:',
   'if-password-unchanged': "If you haven't changed the password, repair the family:",
   'if-clone-used':
     'If your applications will use the clone, add it to lockstep.yaml, and repair the family:',
@@ -198,7 +198,7 @@ function formatPrecondition(precondition: Exclude<Precondition, 'traffic-back'>)
     case 'rotate-again':
       return "If that change's password may have leaked, rotate again afterward."
     case 'rotate-after-switch':
-      return "If that change's password may have leaked, rotate again once all applications have switched."
+      return "If that change's password may have leaked, rotate again twice, each time once all applications have switched."
   }
   if ('text' in precondition) return precondition.text
   const names = formatList(precondition.names)

@@ -76,6 +76,19 @@ export class SessionPool {
     return (await settleAll(pings)).includes(true)
   }
 
+  /**
+   * Tells whether all of a cluster's HSMs answer within seconds. It connects anew if the `user` session
+   * has broken, and doesn't wait for a cluster that has fallen silent.
+   */
+  async answers(
+    cluster: { readonly clusterId: ClusterId; readonly targets: readonly Target[] },
+    clock: Clock,
+  ): Promise<boolean> {
+    await this.closeBroken([cluster], clock, 'user')
+    this.get('user', cluster.targets).catch(() => undefined)
+    return !(await this.closeBroken([cluster], clock, 'user'))
+  }
+
   /** Ends all sessions. It never throws, and `get` opens new ones afterward. */
   async close(): Promise<void> {
     await Promise.all([...this.#sessions.keys()].map((key) => this.#close(key)))

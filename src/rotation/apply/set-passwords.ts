@@ -63,8 +63,8 @@ async function setUntilVerified(
 
 /**
  * Replaces all sessions after one has broken, since the same cause may have hit the others. Returns
- * the clusters on which to set the password. The fault may be with the source of a copy, so the
- * stage goes on without it.
+ * the clusters on which to set the password. The fault may be with the source of `syncUser`, so the
+ * run goes on without it, unless that has a lost user and still answers.
  */
 export async function reconnect(
   stage: StageRun,
@@ -77,7 +77,8 @@ export async function reconnect(
   await leases.recordInFlightWrites(regionNames(goals))
   await sessions.close()
   const clusters = await relist(stage)
-  writer.stopCopying(clusters)
+  writer.stopCopying()
+  await writer.dropDoubtfulSources(clusters)
   await writer.logInAdmins(clusters)
   return clusters
 }

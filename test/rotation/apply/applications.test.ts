@@ -34,12 +34,18 @@ describe('after a hook has failed, another Region counts as working', () => {
     expect(working).toEqual([other])
   })
 
+  test('also if a firewall has dropped the idle connections', async () => {
+    const drop = (world: World) => world.processes.at(-1)?.dropConnections(true)
+    expect((await failHookIn(US, drop)).working).toEqual([EU, AP])
+  })
+
   test("but not if it has fallen silent, for which the run doesn't wait", async () => {
-    const { working, afterHookMs } = await failHookIn(US, (world) =>
-      world.processes.at(-1)?.dropConnections(true),
-    )
-    expect(working).toEqual([])
-    expect(afterHookMs).toBeLessThan(10_000)
+    const { working, afterHookMs } = await failHookIn(US, (world) => {
+      world.processes.at(-1)?.dropConnections(true)
+      world.hsms.setReachable(EU, false)
+    })
+    expect(working).toEqual([AP])
+    expect(afterHookMs).toBeLessThan(15_000)
   })
 
   test('but gets no login if the run may have lost its lease there', async () => {
@@ -54,6 +60,17 @@ describe('after a hook has failed, another Region counts as working', () => {
     const logins = world.calls.matching({ name: 'login', region: EU })
     expect(logins.filter(({ sentAt }) => sentAt > hookAt)).toEqual([])
   })
+})
+
+test("syncUser copies no password from a Region whose lease can't be confirmed", async () => {
+  const world = new World({ ...HOOKS, utility: 'cmu' })
+  world.calls.latencyMs = (call) => (isHook(call) ? 6000 : 50)
+  world.calls.at({ name: 'before-change', region: EU }, () =>
+    world.calls.at({ secret: STATE, region: US }, 'deny', 'always'),
+  )
+  await world.change('rotate')
+  expect(world.hooks).toContain(`before-change ${EU}`)
+  expect(world.calls.matching({ name: 'replicate', region: EU })).toEqual([])
 })
 
 describe("if one Region of a stage can't confirm its lease", () => {

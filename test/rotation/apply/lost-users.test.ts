@@ -163,10 +163,18 @@ describe.each(UTILITIES)('with %s, a user that a whole cluster has lost is copie
     expect(world.applicationsWork(EU)).toBe(true)
   })
 
-  test('although an earlier stage has had to connect again', async () => {
-    const world = await lostIn(EU, { utility, settings: { stages: [[US], [EU]] } })
-    world.hsms.lock(USER, US)
-    world.calls.at({ name: 'setPassword', region: US }, 'drop-before')
+  test.each<[string, (world: World) => void]>([
+    ['a write', (world) => world.calls.at({ name: 'setPassword' }, 'drop-before')],
+    [
+      'before-change',
+      (world) =>
+        world.calls.at({ name: 'before-change' }, () =>
+          world.processes.at(-1)?.dropConnections(true),
+        ),
+    ],
+  ])('although a connection breaks during %s', async (_, breakConnection) => {
+    const world = await lostIn(EU, { utility })
+    breakConnection(world)
     expect(summarize(world, await world.change('repair'))).toEqual(COPIED)
   })
 })
@@ -180,6 +188,20 @@ describe.each(UTILITIES)('with %s, a lost user is created, and its Region runs',
   test('if every copy is refused', async () => {
     const world = await lostIn(EU, { utility })
     world.calls.at({ name: 'replicate' }, 'deny', 'always')
+    await world.change('repair')
+    expectCreatedIn(world, EU)
+    expect(JSON.stringify(world.events)).toContain("couldn't copy a lost user")
+  })
+
+  test('if no copy gets an answer', async () => {
+    const world = await lostIn(EU, { utility })
+    world.calls.at(
+      { name: 'replicate', clusterId: B },
+      (call) => {
+        if (!world.hsms.in(EU).some(({ hsm }) => hsm.findByName(USER))) call.fault = 'drop-before'
+      },
+      'always',
+    )
     await world.change('repair')
     expectCreatedIn(world, EU)
   })
@@ -311,7 +333,21 @@ describe('with CMU and a quorum, a user that one HSM has lost', () => {
     })
     const result = await world.change('repair')
     expect(summarize(world, result)).toMatchObject({ outcome: 'partial', ids: 2, works: true })
-    expect(JSON.stringify(world.events)).toContain("can't copy a lost user")
+    expect(JSON.stringify(world.events)).toContain("couldn't copy a lost user")
+  })
+
+  test("isn't created only because an approver has failed to sign the copy", async () => {
+    const world = await lostOnOneHsm()
+    // The first approval is for the write that shows that the user is missing.
+    world.calls.at(
+      { name: 'requestApproval', region: EU },
+      () => {
+        world.signingMs = () => 3_600_000
+      },
+      2,
+    )
+    expect((await world.change('repair')).error?.code).toBe('APPROVAL_NEEDED')
+    expect(JSON.stringify(world.events)).not.toContain('wants to create')
   })
 
   test('is created if the copy is refused, and no command is done while it has two IDs', async () => {
@@ -363,6 +399,19 @@ describe('with CloudHSM CLI, a lost user', () => {
     world.calls.all.length = 0
     expect(summarize(world, await world.change('repair')).planned).toEqual([action])
     expect(world.calls.matching({ name: 'replicate' })).toHaveLength(Number(hadUser))
+  })
+
+  test("isn't copied along with another, if a user of the cluster's own may have its ID", async () => {
+    const world = new World({ ...CLI, users: [USER, BATCH, 'own'] })
+    const { settings } = world
+    const [user, batch] = settings.users
+    world.settings = { ...settings, users: [user] }
+    await world.change('repair')
+    world.settings = { ...settings, users: batch ? [user, batch] : [user] }
+    world.hsms.deleteUser('own', US)
+    for (const name of [USER, BATCH]) world.hsms.deleteUser(name, EU)
+    await world.change('rotate')
+    expect(world.calls.matching({ name: 'replicate' }).map((call) => call.user)).toEqual([USER])
   })
 })
 
