@@ -78,3 +78,14 @@ function copyByHand({ world, log }: Scenario): void {
     }
   }
 }
+
+/** Exception "two-ids": if a step asks for that, a person gives each user one ID in each cluster. */
+export function giveUsersOneId({ world, log }: Scenario, next: Step | null): boolean {
+  if (!next?.instruction.includes('Give the user one ID')) return false
+  log.add('a person gives each user one ID')
+  for (const { name } of world.settings.users) {
+    const id = Math.max(...world.hsms.all.map(({ hsm }) => hsm.nextId()))
+    for (const { hsm } of world.hsms.all) Object.assign(hsm.findByName(name) ?? {}, { id })
+  }
+  return true
+}

@@ -9,7 +9,7 @@ import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { again, stepText, textOf } from '../assertions/screens.js'
 import type { Claims, CommandLine } from './commands.js'
 import { hiddenRefusals, hsmsWithHiddenRefusal } from './hidden-refusals.js'
-import { actAsKeyOwner } from './key-owners.js'
+import { actAsKeyOwner, giveUsersOneId } from './key-owners.js'
 import { currentCredentials, hasFailedToShare, isRefusalHidden, runOnce } from './recovery.js'
 import type { Scenario } from './scenario.js'
 
@@ -133,17 +133,6 @@ function chooseStep(scenario: Scenario, { next, after }: Screen): PastedCommand 
     return line === null || isFalse || isFutile(scenario, line, after) ? [] : { line, isAfterHelp }
   })
   return (random.chance(0.7) ? steps[0] : steps.at(-1)) ?? null
-}
-
-/** Exception "two-ids": if a step asks for that, a person gives each user one ID in each cluster. */
-function giveUsersOneId({ world, log }: Scenario, next: Step | null): boolean {
-  if (!next?.instruction.includes('Give the user one ID')) return false
-  log.add('a person gives each user one ID')
-  for (const { name } of world.settings.users) {
-    const id = Math.max(...world.hsms.all.map(({ hsm }) => hsm.nextId()))
-    for (const { hsm } of world.hsms.all) Object.assign(hsm.findByName(name) ?? {}, { id })
-  }
-  return true
 }
 
 /**

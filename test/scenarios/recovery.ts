@@ -9,7 +9,7 @@ import { WRONG_ADMIN_PASSWORD } from './admin-checker.js'
 import { MAX_CREATE_LAG_MS } from './cold-start-checker.js'
 import type { Claims, CommandLine } from './commands.js'
 import { restoreRoutes } from './faults.js'
-import { actAsKeyOwner, synchronizeClusters } from './key-owners.js'
+import { actAsKeyOwner, giveUsersOneId, synchronizeClusters } from './key-owners.js'
 import { MAX_HOOK_MS, PROVISION_MS, type Scenario } from './scenario.js'
 import { EVERY_MS } from './schedule-checker.js'
 
@@ -108,6 +108,7 @@ async function requireReady(scenario: Scenario): Promise<void> {
     await runWithRemedies(scenario, { command: 'rotate', skip: [] })
     check = await runWithRemedies(scenario, line)
   }
+  if (giveUsersOneId(scenario, check?.next ?? null)) check = await runWithRemedies(scenario, line)
   // The second admin is older than `admin-state`, so there is no former state to copy.
   if (
     scenario.layout.secondAdmin === 'existing' &&

@@ -342,12 +342,13 @@ describe('with CMU and a quorum, a user that one HSM has lost', () => {
     world.calls.at(
       { name: 'requestApproval', region: EU },
       () => {
-        world.signingMs = () => 3_600_000
+        const until = world.time.now() + 30 * 60_000
+        world.signingMs = () => (world.time.now() < until ? 3_600_000 : 0)
       },
       2,
     )
     expect((await world.change('repair')).error?.code).toBe('APPROVAL_NEEDED')
-    expect(JSON.stringify(world.events)).not.toContain('wants to create')
+    expect(world.calls.matching({ name: 'createUser' })).toEqual([])
   })
 
   test('is created if the copy is refused, and no command is done while it has two IDs', async () => {
