@@ -28,17 +28,22 @@ export function setPasswords(
   clusters: readonly ActiveClusterWithState[] = clustersOf(stage.goals),
   relist: Relist = refreshClusters,
 ): Promise<void> {
-  const { family, leases, kind } = stage
+  const { family, leases, kind, writer } = stage
   return inPhase(family.io, { phase: 'set' }, async () => {
-    const failure = await catchExpected(setUntilVerified(stage, clusters, relist))
-    if (failure === undefined) return
-    const isUrgent = affectsApplications(kind) && !family.io.signal.aborted
-    const isUnanswered = leases.hasInFlightWrite || hasLostConnection(failure)
-    if (!isUnanswered || !isUrgent) throw failure
+    let latestClusters = clusters
+    for (let isRetry = false; ; isRetry = true) {
+      const failure = await catchExpected(setUntilVerified(stage, latestClusters, relist))
+      if (failure === undefined) return
+      const isUrgent = affectsApplications(kind) && !family.io.signal.aborted
+      const isUnanswered = leases.hasInFlightWrite || hasLostConnection(failure)
+      if (!isUnanswered || !isUrgent) throw failure
+      // The copy of a lost user may be what gets no answer, so a last try does without it.
+      if (isRetry && !writer.dropSources(latestClusters, failure.text)) throw failure
 
-    const message = `${failure.text.headline}. lockstep connects again, and tries once more.`
-    family.io.report({ type: 'warning', message })
-    await setUntilVerified(stage, await reconnect(stage, relist), relist)
+      const message = `${failure.text.headline}. lockstep connects again, and tries once more.`
+      family.io.report({ type: 'warning', message })
+      latestClusters = await reconnect(stage, relist)
+    }
   })
 }
 
@@ -64,7 +69,7 @@ async function setUntilVerified(
 /**
  * Replaces all sessions after one has broken, since the same cause may have hit the others. Returns
  * the clusters on which to set the password. The fault may be with the source of `syncUser`, so the
- * run goes on without it, unless that has a lost user and still answers.
+ * run goes on without it, unless a lost user is to be copied from it, and it still lets the admin in.
  */
 export async function reconnect(
   stage: StageRun,
@@ -78,9 +83,12 @@ export async function reconnect(
   await sessions.close()
   const clusters = await relist(stage)
   writer.stopCopying()
-  await writer.dropDoubtfulSources(clusters)
-  await writer.logInAdmins(clusters)
-  return clusters
+  await writer.dropSilentSources(clusters)
+  const failure = await catchExpected(writer.logInAdmins(clusters))
+  if (failure === undefined) return clusters
+  const mayBeSource = failure instanceof HsmFailure && failure.kind !== 'interrupted'
+  if (!mayBeSource || !writer.dropSources(clusters, failure.text)) throw failure
+  return reconnect(stage, relist)
 }
 
 /**

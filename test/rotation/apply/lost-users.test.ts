@@ -164,6 +164,7 @@ describe.each(UTILITIES)('with %s, a user that a whole cluster has lost is copie
   })
 
   test.each<[string, (world: World) => void]>([
+    ['the copy', (world) => world.calls.at({ name: 'replicate' }, 'drop-before')],
     ['a write', (world) => world.calls.at({ name: 'setPassword' }, 'drop-before')],
     [
       'before-change',
@@ -202,6 +203,16 @@ describe.each(UTILITIES)('with %s, a lost user is created, and its Region runs',
       },
       'always',
     )
+    await world.change('repair')
+    expectCreatedIn(world, EU)
+  })
+
+  test('if the clone answers a ping after a broken connection, but no login', async () => {
+    const world = await lostIn(EU, { utility })
+    world.calls.at({ name: 'before-change' }, () => {
+      world.processes.at(-1)?.dropConnections()
+      world.calls.at({ name: 'login', region: US }, 'drop-before', 'always')
+    })
     await world.change('repair')
     expectCreatedIn(world, EU)
   })
