@@ -57,10 +57,7 @@ test('so it is while a Region is stopped', async () => {
 
 test('with alternating users, the second rotation must wait for the applications', async () => {
   const world = await pausedWorld({ alternate: true })
-  expectResumeThen(
-    await stepOfRefusal(world),
-    'twice, each time once all applications have switched',
-  )
+  expectResumeThen(await stepOfRefusal(world), 'wait until all applications have switched')
 })
 
 /** Returns a world whose second rotation has changed only the first Region. */

@@ -198,7 +198,7 @@ function formatPrecondition(precondition: Exclude<Precondition, 'traffic-back'>)
     case 'rotate-again':
       return "If that change's password may have leaked, rotate again afterward."
     case 'rotate-after-switch':
-      return "If that change's password may have leaked, rotate again twice, each time once all applications have switched."
+      return "If that change's password may have leaked, rotate again afterward, twice. Before each rotation, wait until all applications have switched."
   }
   if ('text' in precondition) return precondition.text
   const names = formatList(precondition.names)

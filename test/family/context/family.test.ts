@@ -76,6 +76,7 @@ describe('password sources', () => {
 
   test.each([
     'Unlocking...\nTEST-one-1\n',
+    'Unlocking...\nTEST@one1.Prod\n',
     `Vault is unlocked\r\n\r\n${USER}:TEST-one-1\r\n`,
   ])('a new password is refused if a later line looks like one too (%#)', async (text) => {
     await writeFile(join(folder, 'password'), text)
@@ -88,7 +89,7 @@ describe('password sources', () => {
     [
       'notes',
       true,
-      'login: app1\nhttps://hsm1.example\nOps2@Example.COM\nhsm1.example.com\n2026-09-30\npayments',
+      'login: app1\nhttps://hsm1.example\nOps2@example.com\nhsm1.example.com\n2026-09-30\npayments',
     ],
     ['a repetition', true, 'TEST-one-1'],
     ['an earlier password', false, 'TEST-two-2'],
