@@ -540,6 +540,14 @@ describe('with alternating users, every failover looks at the keys of a cluster 
     expect((await startFailover(world, { start: [] }).result()).outcome).toBe('partial')
   })
 
+  test('but is done although a killed rotation has left that password unknown', async () => {
+    const world = await failedOverWorld()
+    world.calls.at({ name: 'setPassword' }, 'kill-before')
+    await world.startChange('rotate', { skip: skipping(US) }).stopped()
+    await world.time.pass(20 * MINUTE)
+    expect((await startFailover(world, { start: [] }).result()).outcome).toBe('done')
+  })
+
   test('but says nothing of a key that only the inactive user lacks', async () => {
     const world = await failedOverWorld()
     const { outcome, findings } = await startFailover(world).result()
