@@ -307,8 +307,8 @@ test('with CMU, a user that only the first HSM has lost is copied from the secon
 
 test.each([
   [1, { outcome: 'done', ids: 1 }],
-  ['always', { outcome: 'partial', ids: 2 }],
-] as const)("with CMU, one HSM's lost user is created only after a second refusal (%s)", async (nth, expected) => {
+  ['always', { outcome: 'paused' }],
+] as const)("with CMU, one HSM's lost user stops a rotation only at the second refusal of its copy (%s)", async (nth, expected) => {
   const world = await rotatedWorld(CMU)
   world.hsms.deleteUser(USER, world.hsms.in(US)[0]?.hsmId)
   world.calls.at({ name: 'replicate' }, 'deny', nth)
