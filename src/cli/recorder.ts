@@ -1,34 +1,26 @@
-import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { extname } from 'node:path'
 import { getOrCreate } from '../core/collections.js'
-import { catchExpected, EXIT, LockstepError, Message } from '../core/errors/errors.js'
+import { catchExpected, EXIT, type LockstepError, Message } from '../core/errors/errors.js'
 import { isoTime } from '../core/io/clock.js'
-import { rerunCommand } from '../core/io/io.js'
 import type { Skip } from '../core/model/skip.js'
-import { readText, writeFileAtomically } from '../core/os/files.js'
-import { formatJson } from '../core/text/printable.js'
 import {
   asUnfinished,
   type CallerIdentities,
-  closedFamilies,
   identifyCaller,
   recordRun,
-  runsOf,
 } from '../dr/record/record.js'
-import type { RunRecord } from '../dr/record/record-schema.js'
-import { type IncidentRecord, parseRecord, type TimelineEntry } from '../dr/record/record-schema.js'
+import type { IncidentRecord, RunRecord, TimelineEntry } from '../dr/record/record-schema.js'
 import type { Families, FamilyOutcome } from '../family/context/families.js'
 import { readFamily } from '../family/regions/read-family.js'
 import type { CommandResult } from '../family/results/command-result.js'
 import { FailedResult, unchangedResult } from '../family/results/command-result.js'
 import type { ChangeFlags } from './flags.js'
-import { extractRecordJson, formatFromExtension, requireOutputPath } from './output-files.js'
+import { formatFromExtension, requireOutputPath } from './output-files.js'
+import { RECORD_FILE_FORMATS, readRuns, requireSameOutage, writeRecord } from './record-file.js'
 import { logLines } from './terminal/log-lines.js'
 import { Progress } from './terminal/progress.js'
 import type { TerminalIo } from './terminal/terminal-io.js'
 import { renderError } from './views/errors.js'
-import { renderIncidentPage } from './views/incident-page.js'
 
 /** What the record says about the command that is running. */
 export interface RecordedCommand {
@@ -36,8 +28,6 @@ export interface RecordedCommand {
   readonly flags: ChangeFlags
   readonly skip: Skip
 }
-
-const FORMATS = ['html', 'json'] as const
 
 /**
  * The types of timeline entries after which the file is written at once, so that it has them even
@@ -79,7 +69,7 @@ export class Recorder {
   static async open(io: TerminalIo, command: RecordedCommand): Promise<Recorder> {
     const { out } = command.flags
     if (out === undefined) return new Recorder(io, command, [])
-    formatFromExtension(out, FORMATS)
+    formatFromExtension(out, RECORD_FILE_FORMATS)
     await requireOutputPath(out)
     return new Recorder(io, command, await readRuns(out))
   }
@@ -96,7 +86,11 @@ export class Recorder {
    */
   async follow(families: Families): Promise<void> {
     const { name, flags } = this.command
-    if (flags.out && this.earlierRuns.length > 0) await this.#requireSameOutage(flags.out, families)
+    if (flags.out && this.earlierRuns.length > 0)
+      await requireSameOutage(flags.out, this.earlierRuns, families, {
+        io: this.io,
+        declaresOutage: Boolean(flags.lost),
+      })
     this.#familyNames = families.names
     const takesLostFromState = name === 'failover' && !flags.lost
     // A private network may have no route to STS, so ask it only if the record will be used.
@@ -156,36 +150,6 @@ export class Recorder {
   async fail(error: LockstepError): Promise<void> {
     if (this.#familyNames.length > 0 && error.code !== 'USAGE')
       await this.finish(this.#familyNames.map((family) => new FailedResult(family, error)))
-  }
-
-  /**
-   * Checks that this run belongs in the file, which holds one outage, either simulated or real.
-   * Once that outage has ended, only a run with nothing to do may follow.
-   *
-   * The file knows only the commands that named it in `--out`. After a failback without that flag,
-   * its outage stays open, and the next failover is added to it.
-   * @throws {LockstepError} `FILE_UNUSABLE`
-   */
-  async #requireSameOutage(out: string, families: Families): Promise<void> {
-    const closedNames = closedFamilies(this.earlierRuns, families.names)
-    const conflicts = await families.readEach(async (family, skip) => {
-      const simulated = await family.aws.isSimulated(family.settings.members[0])
-      if (simulated !== this.earlierRuns.some((run) => run.simulated))
-        return `${out} can't hold both simulated and real runs`
-      if (!closedNames.includes(family.settings.name)) return null
-      const isNewOutage =
-        this.command.flags.lost || (await readFamily(family, skip)).skip.lost.length > 0
-      return isNewOutage ? `${out} is the record of an outage that has ended` : null
-    })
-    const conflict = conflicts
-      .map(({ result }) => result)
-      .find((result) => typeof result === 'string')
-    if (conflict === undefined) return
-    const command = rerunCommand(this.io)?.withFlags({
-      out: await findNextFileName(out, families.names),
-    })
-    const instruction = `Use another file for this outage${command ? ':' : '.'}`
-    throw new LockstepError('FILE_UNUSABLE', conflict, { instruction, command })
   }
 
   /** Returns the record of the file's earlier runs, and of this run with these results. */
@@ -263,36 +227,4 @@ export class Recorder {
       for (const text of lines) this.addToTimeline({ family, type, text })
     })
   }
-}
-
-/**
- * Returns a name such as `outage-2.html`, whose file is new or has an open outage. So a failback
- * that is pasted from the runbook is led to the same file as its failover was.
- */
-async function findNextFileName(path: string, families: readonly string[]): Promise<string> {
-  const extension = extname(path)
-  for (let number = 2; ; number++) {
-    const name = `${path.slice(0, -extension.length)}-${number}${extension}`
-    const runs = await readRuns(name).catch(() => null)
-    if (runs && closedFamilies(runs, families).length === 0) return name
-  }
-}
-
-function writeRecord(path: string, record: IncidentRecord): Promise<void> {
-  const isPage = formatFromExtension(path, FORMATS) === 'html'
-  return writeFileAtomically(path, isPage ? renderIncidentPage(record) : formatJson(record))
-}
-
-/**
- * Reads the runs of a record. A missing or empty file has none.
- * @throws {LockstepError} `FILE_UNUSABLE` if the file has any other content, which may be audit
- *   evidence that must not be overwritten
- */
-async function readRuns(path: string): Promise<RunRecord[]> {
-  const text = existsSync(path) ? await readText(path) : ''
-  if (text === '') return []
-  const json = extractRecordJson(text)
-  const parsed = json === null ? "exists, and isn't the record of an outage" : parseRecord(json)
-  if (typeof parsed !== 'string') return runsOf(parsed)
-  throw new LockstepError('FILE_UNUSABLE', `${path} ${parsed}`, 'In --out, name another file.')
 }
