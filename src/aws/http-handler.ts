@@ -1,10 +1,9 @@
-import { readFile } from 'node:fs/promises'
 import { type ConnectionOptions, createSecureContext } from 'node:tls'
 import type { HttpRequest } from '@smithy/core/protocols'
 import { NodeHttpHandler } from '@smithy/node-http-handler'
 import type { HttpHandlerOptions } from '@smithy/types'
 import { LockstepError } from '../core/errors/errors.js'
-import { resolvePath } from '../core/os/files.js'
+import { readBytes, resolvePath } from '../core/os/files.js'
 import type { Identity } from './aws.js'
 import { RequestTimeoutError } from './errors.js'
 import { readProfile } from './profiles.js'
@@ -103,11 +102,14 @@ function limitRequest(interrupt: Interrupt): { signal: AbortSignal; clear(): voi
 async function readCaBundle(identity: Identity): Promise<ConnectionOptions> {
   const path = process.env['AWS_CA_BUNDLE'] || (await readProfile(identity))['ca_bundle']
   if (!path) return {}
-  const ca = await readFile(resolvePath(path), 'utf8').catch(() => '')
+  const remedy = "Correct AWS_CA_BUNDLE or the profile's ca_bundle."
+  const ca = await readBytes(resolvePath(path)).catch((error: LockstepError) => {
+    throw error.appendRemedy(remedy)
+  })
   if (ca.includes('CERTIFICATE-----')) return { secureContext: createSecureContext({ ca }) }
   throw new LockstepError(
     'FILE_UNUSABLE',
     `can't read certificates from the CA bundle ${path}`,
-    "Correct AWS_CA_BUNDLE or the profile's ca_bundle.",
+    remedy,
   )
 }

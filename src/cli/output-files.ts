@@ -58,7 +58,7 @@ export async function requireOutputPath(path: string): Promise<void> {
  * @throws {LockstepError} `FILE_UNUSABLE`
  */
 export async function requireNoRecord(path: string): Promise<void> {
-  const text = await readText(path).catch(() => '')
+  const text = await readText(path, { isStored: true }).catch(() => '')
   if (extractRecordJson(text) === null) return
   const remedy = 'In --out, name another file.'
   throw new LockstepError('FILE_UNUSABLE', `${path} is the record of an outage or drill`, remedy)

@@ -57,6 +57,23 @@ describe('a change', () => {
     expect(await readdir(fleet.dir)).not.toContain('ran')
   })
 
+  test('a no-break space in a hook blocks a rotation, but not a failover', async () => {
+    const file = await settingsWith('after-change: echo\u00a0started')
+    expect((await run('rotate:start payments -y --file', file)).exitCode).toBe(2)
+    await fleet.fault(
+      'set-password',
+      '--region',
+      'eu-west-1',
+      '--user',
+      'CU:app_crypto',
+      '--password',
+      'command:echo TEST-other-1',
+    )
+    expect(await hsmsWith('TEST-old-1')).toBe(2)
+    await run('dr:failover payments --lost us-east-1 -y --file', file)
+    expect(await hsmsWith('TEST-old-1')).toBe(4)
+  })
+
   test("doctor finds that a hook's command is missing", async () => {
     const file = await settingsWith('after-change: ./missing')
     const { exitCode, stdout } = await run('doctor payments --json --file', file)

@@ -27,6 +27,8 @@ test('an endpoint with a private CA is trusted only with AWS_CA_BUNDLE', async (
   })
   process.env['AWS_CA_BUNDLE'] = home.path('missing.pem')
   expect((await errorOf(describeClusters(openAws(io), EU))).code).toBe('FILE_UNUSABLE')
+  process.env['AWS_CA_BUNDLE'] = '/dev/zero'
+  expect((await errorOf(describeClusters(openAws(io), EU))).message).toContain('4 MB')
   process.env['AWS_CA_BUNDLE'] = home.path('ca.pem')
   expect(await describeClusters(openAws(io), EU)).toEqual([])
 })

@@ -7,7 +7,7 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { packagePath } from '../package-path.js'
 import { Secret } from '../text/secret.js'
 import { tryOrNull } from '../try-or-null.js'
-import { errnoOf } from './files.js'
+import { errnoOf, MAX_INPUT_BYTES, OVER_INPUT_LIMIT } from './files.js'
 
 /**
  * The file descriptors of the pseudo-terminals in which AWS's utilities run. Child processes must
@@ -77,7 +77,10 @@ export interface ShellOptions {
   readonly variables?: NodeJS.ProcessEnv
   readonly cwd?: string | undefined
   readonly input?: Secret | Uint8Array
-  /** The stream to capture, by default stdout. */
+  /**
+   * The stream to capture, by default stdout. That is the command's answer, so the command fails
+   * once it exceeds `MAX_INPUT_BYTES`. Of the other streams, the result has only that much of the end.
+   */
   readonly output?: keyof typeof REDIRECTIONS
   /**
    * Receives the captured stream as it arrives, and the result's `output` stays empty. A missing
@@ -126,15 +129,26 @@ export async function runShell(command: string, options: ShellOptions): Promise<
   // A command doesn't have to read its input.
   child.stdin?.on('error', () => undefined).end(input instanceof Secret ? input.reveal() : input)
   const chunks: Buffer[] = []
+  let size = 0
+  const overflow = new AbortController()
   let isLineOpen = false
   child.stdout?.on('data', (chunk: Buffer) => {
     isLineOpen = !chunk.toString().endsWith('\n')
-    if (onOutput) onOutput(chunk)
-    else chunks.push(chunk)
+    if (onOutput) return onOutput(chunk)
+    chunks.push(chunk)
+    size += chunk.length
+    if (size > MAX_INPUT_BYTES && output === 'stdout') {
+      overflow.abort()
+      // Without a reader, the shell's programs end at their next write.
+      child.stdout?.destroy()
+    }
+    while (size > MAX_INPUT_BYTES) size -= chunks.shift()?.length ?? size
   })
-  const error = await waitForExit(child, options)
+  const signal = AbortSignal.any([overflow.signal, options.signal ?? overflow.signal])
+  const exitError = await waitForExit(child, { ...options, signal })
   if (child.stdout) await releasePipe(child.stdout)
   if (isLineOpen) onOutput?.('\n')
+  const error = overflow.signal.aborted ? `printed ${OVER_INPUT_LIMIT}` : exitError
   return { error, output: Buffer.concat(chunks) }
 }
 

@@ -7,6 +7,22 @@ import { tryOrNull } from '../try-or-null.js'
 const MAX_JSON_DEPTH = 64
 
 /**
+ * Matches what was meant as a JSON object: a brace before a quoted key, or braces around a colon. A
+ * shell may have left its own quotes around it. A password can also begin with a brace.
+ */
+const MEANT_AS_OBJECT = /^['"]?\{(\s*\\?["'][\w.-]+\\?["']|[^:]*:.*\}['"]?$)/s
+
+/** The remedy for a secret that `isBrokenJson`. */
+export const MEND_JSON = 'Check its quotes and commas. A shell may have removed the quotes.'
+
+/** Tells whether a secret's text was meant as a JSON object, but isn't one. */
+export function isBrokenJson(text: string): boolean {
+  // Trimming also removes a byte order mark.
+  const trimmed = text.trim()
+  return MEANT_AS_OBJECT.test(trimmed) && (trimmed[0] !== '{' || parseJson(trimmed) === null)
+}
+
+/**
  * Parses JSON, and returns null if it's invalid or nested too deeply. The parser's own error is
  * dropped, because it would quote the text, which may contain a password.
  */

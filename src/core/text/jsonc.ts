@@ -10,6 +10,17 @@ export function parseJsonc(text: string): unknown {
   return json && errors.length === 0 ? parseJson(json) : null
 }
 
+/**
+ * Returns the number of the line with the first syntax error, or null if there is none.
+ * @param isStrict whether comments and trailing commas are errors
+ */
+export function lineOfSyntaxError(text: string, isStrict: boolean): number | null {
+  const errors: ParseError[] = []
+  const options = { allowTrailingComma: !isStrict, disallowComments: isStrict }
+  tryOrNull(() => parse(text, errors, { ...options, allowEmptyContent: true }))
+  return errors[0] ? text.slice(0, errors[0].offset).split('\n').length : null
+}
+
 /** Tells whether a JSON text has a comment. */
 export function hasComments(text: string): boolean {
   return stripComments(text) !== text

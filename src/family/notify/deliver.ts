@@ -128,6 +128,8 @@ async function pipeToCommand({
   const { error } = await family.runCommand(receiver.value, {
     variables: { LOCKSTEP_OUTCOME: message.outcome, LOCKSTEP_TEXT: message.text },
     input: Buffer.from(`${JSON.stringify(message)}\n`),
+    // Its output isn't an answer, so it may be of any length.
+    onOutput: () => undefined,
     signal,
   })
   return error && `it ${error}`

@@ -9,7 +9,7 @@ import { Secret } from '../../core/text/secret.js'
 import type { FamilyContext } from '../context/family.js'
 import { isSecretName, parseSecretSource } from '../settings/password-source.js'
 import { type FamilySettings, settingsIn } from '../settings/settings.js'
-import { parseJsonObject, type SecretFormat } from './secret-text.js'
+import { parseJsonObject, requireNoBrokenJson, type SecretFormat } from './secret-text.js'
 
 /**
  * Lists the secrets that `rotate admin` publishes the admin's new password to in a Region: those
@@ -55,6 +55,8 @@ function adminFormat(namedKeys: readonly (string | undefined)[]): SecretFormat {
   const mayBeBare = namedKeys.every((key) => key === undefined)
   return {
     parse(text, [user], label) {
+      // If it were taken for a bare password, an update would overwrite its other keys.
+      requireNoBrokenJson(text, label)
       const json = parseJsonObject(text.reveal())
       if (json === null && !mayBeBare)
         throw new LockstepError(
@@ -66,8 +68,6 @@ function adminFormat(namedKeys: readonly (string | undefined)[]): SecretFormat {
       if (!user || !value) return null
       const password = new Secret(withoutUserName(value.replace(/^\ufeff/, ''), user))
       if (isValidHsmPassword(password)) return { user, password }
-      // The text may be JSON with a typo. If it were treated as a bare password, an update would
-      // overwrite its other keys.
       throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)
     },
 

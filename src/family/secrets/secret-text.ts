@@ -11,7 +11,7 @@ import {
   isValidHsmPassword,
   withoutUserName,
 } from '../../core/model/password.js'
-import { parseJson } from '../../core/text/json.js'
+import { isBrokenJson, MEND_JSON, parseJson } from '../../core/text/json.js'
 import { encodingsOf, percentEncode, rememberPassword } from '../../core/text/redactor.js'
 import { Secret } from '../../core/text/secret.js'
 import { tryOrNull } from '../../core/try-or-null.js'
@@ -105,6 +105,8 @@ export function parseSecretText(
   rememberPasswords(values)
   const pairs = findPairs(values)
   const credentials = [...pairs, ...findPins(values)]
+  // Text of any format can have a PIN in a URI.
+  if (credentials.length === 0) requireNoBrokenJson(text, label)
   const credential = credentials.find(({ name }) => userNamed(name))
   const user = credential && userNamed(credential.name)
   // If the secret has HSM_USER and HSM_PASSWORD, its `username` may be a database's user. So once a
@@ -168,6 +170,15 @@ export function updateSecretText(
     if (containsPassword(rest, old.password)) leftovers.push(value.key)
   }
   return { text: new Secret(result + text.reveal().slice(end)), leftovers }
+}
+
+/**
+ * Refuses a secret that was meant as JSON, but has a mistake.
+ * @throws {LockstepError} `SECRET_UNUSABLE`
+ */
+export function requireNoBrokenJson(text: Secret, label: string): void {
+  if (isBrokenJson(text.reveal()))
+    throw new LockstepError('SECRET_UNUSABLE', `${label} isn't valid JSON`, MEND_JSON)
 }
 
 /** Parses a JSON object, or returns null. A blank text counts as `{}`. */

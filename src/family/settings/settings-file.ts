@@ -18,7 +18,6 @@ import { othersMay, readText } from '../../core/os/files.js'
 import { packagePath } from '../../core/package-path.js'
 import { LockstepCommand } from '../../core/steps/command.js'
 import { closestMatches, formatList } from '../../core/text/format.js'
-import { tryOrNull } from '../../core/try-or-null.js'
 import { findConflict, indexResources } from './conflicts.js'
 import {
   hideFromChildren,
@@ -34,12 +33,17 @@ export const SETTINGS_FILE = 'lockstep.yaml'
 
 const SETTINGS_DOCS_PATH = packagePath('docs/settings.md')
 
+/** How often an anchor may be used. Where anchors are nested, their uses multiply. */
+const MAX_ALIASES = 10_000
+
 const PARSE_OPTIONS = { reportInput: true, error: describeIssue }
 
 /** The families of a lockstep.yaml. A mistake in one of them doesn't stop the others. */
 export interface SettingsFile {
   /** The families' names. Never empty. */
   readonly names: readonly string[]
+  /** The keys of `defaults`, as they're written. They're validated only with a family's keys. */
+  readonly defaults: Readonly<Record<string, unknown>>
   /** The error that `ignoresMisplaced` has kept from being thrown, or null if there is none. */
   readonly ignoredError: LockstepError | null
   /**
@@ -151,6 +155,7 @@ export function parseSettings(
 
   return {
     names,
+    defaults: outline.data.defaults ?? {},
     ignoredError,
     family(name = names.length === 1 ? names[0] : undefined) {
       const family = families.get(name ?? '')
@@ -332,19 +337,27 @@ class YamlFile {
       const { mistake, remedy } = describeSyntaxError(error, text)
       throw this.#errorAtOffset(error.pos[0], mistake, remedy)
     }
-    this.value = tryOrNull(() => this.#document.toJS() ?? {})
-    if (this.value === null) {
-      throw new LockstepError('SETTINGS_INVALID', `${path} has a *alias that can't be resolved`)
+    try {
+      // The parser counts the anchor itself too.
+      this.value = this.#document.toJS({ maxAliasCount: MAX_ALIASES + 1 }) ?? {}
+    } catch (error) {
+      const problem = String(error).includes('Excessive alias count')
+        ? `uses an anchor more than ${MAX_ALIASES.toLocaleString('en')} times`
+        : "has a *alias that can't be resolved"
+      throw new LockstepError('SETTINGS_INVALID', `${path} ${problem}`)
     }
   }
 
   /** Returns every value of the key `name`, at any depth in the file. */
   valuesOf(name: string): string[] {
     const values: string[] = []
+    // An alias's own `resolve` would visit the whole document again.
+    const anchors = new Map<string | undefined, unknown>()
     visit(this.#document, {
+      Scalar: (_, scalar) => void anchors.set(scalar.anchor, scalar),
       Pair: (_, { key, value }) => {
         if (String(key) === name)
-          values.push(String(isAlias(value) ? value.resolve(this.#document) : value))
+          values.push(String(isAlias(value) ? anchors.get(value.source) : value))
       },
     })
     return values

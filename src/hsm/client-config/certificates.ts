@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { LockstepError } from '../../core/errors/errors.js'
 import { isoTime } from '../../core/io/clock.js'
 import type { Cluster } from '../../core/model/cluster.js'
-import { fileError } from '../../core/os/files.js'
+import { fileError, isOversized, oversizedError } from '../../core/os/files.js'
 import { formatDay } from '../../core/text/format.js'
 import { tryOrNull } from '../../core/try-or-null.js'
 
@@ -45,7 +45,7 @@ export function filePathsIn(
 }
 
 /**
- * Checks that a cluster's files are readable, that no certificate but AWS's own has expired, and
+ * Checks that a cluster's files can be read, that no certificate but AWS's own has expired, and
  * that the CA issued the cluster's certificate. Returns the first problem, or null.
  */
 export function findCertificateFault(
@@ -61,6 +61,7 @@ export function findCertificateFault(
         "The utility needs this file. If it's elsewhere, correct its path in the host's client config.",
       )
     }
+    if (isOversized(path)) return oversizedError(path)
   }
   for (const path of Object.values(files).filter(isOnThisHost)) {
     if (path === PACKAGED_CLIENT_CERTIFICATE) continue
@@ -122,8 +123,9 @@ function wrongCaError(message: string): LockstepError {
   )
 }
 
-/** Reads the certificates in a PEM file. Returns none if the file is missing or damaged. */
+/** Reads the certificates in a PEM file. Returns none if the file is missing, oversized or damaged. */
 function readChain(path: string): readonly X509Certificate[] {
+  if (isOversized(path)) return []
   const pems = tryOrNull(() => readFileSync(path, 'utf8').match(PEM)) ?? []
   return tryOrNull(() => pems.map((pem) => new X509Certificate(pem))) ?? []
 }

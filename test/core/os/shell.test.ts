@@ -31,6 +31,20 @@ describe('shell', () => {
     expect(String(output)).toBe('')
   })
 
+  test("a command's answer may have 4 MB, and one that goes on is stopped", async () => {
+    expect((await runShell('head -c 4000000 /dev/zero', {})).output).toHaveLength(4_000_000)
+    for (const command of ['head -c 4000001 /dev/zero', 'yes', 'yes || exec tail -f /dev/null'])
+      expect((await runShell(command, {})).error).toContain('limit of 4 MB')
+  })
+
+  test("a command's error output may be longer, and its end is kept", async () => {
+    const command = 'head -c 9000000 /dev/zero >&2; echo end >&2'
+    const { error, output } = await runShell(command, { output: 'stderr' })
+    expect(error).toBeNull()
+    expect(output.length).toBeLessThanOrEqual(4_000_000)
+    expect(String(output.subarray(-4))).toBe('end\n')
+  })
+
   test('a command and its programs survive a closed terminal', async () => {
     expect((await runShell(`kill -HUP $$; sh -c 'kill -HUP $$'`, {})).error).toBeNull()
   })

@@ -6,6 +6,7 @@ import { generateIdentity } from 'age-encryption'
 import type { Aws, AwsScope } from '../../../src/aws/aws.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import type { FamilyContext, OpenFamilyOptions } from '../../../src/family/context/family.js'
+import { adminSecretsOf } from '../../../src/family/secrets/admin-secret.js'
 import {
   parseAdminPassword,
   parsePasswordSource,
@@ -144,6 +145,19 @@ describe('password sources', () => {
     const send = jest.spyOn(world.cloud, 'send')
     expect(await world.run(readAdminPasswords)).toEqual([`TEST-${US}`, `TEST-${EU}`, 'TEST-json'])
     expect(send.mock.lastCall?.[2]).toMatchObject({ VersionStage: 'AWSCURRENT' })
+  })
+
+  test("an admin's secret that is broken JSON is neither tried nor overwritten as a password", async () => {
+    const world = new World()
+    world.cloud.write(US, ADMIN_SECRET, '{password:TEST-one}')
+    expect((await errorOf(world.run(readAdminPasswords))).message).toContain("isn't valid JSON")
+    const parseForUpdate = async (family: FamilyContext): Promise<unknown> =>
+      adminSecretsOf(family, US)[0]?.format.parse(
+        new Secret('{a:TEST-one}'),
+        [CREDENTIAL.user],
+        'it',
+      )
+    expect((await errorOf(world.run(parseForUpdate))).message).toBe("it isn't valid JSON")
   })
 
   test('an ARN is read in its own Region, and #KEY chooses the value', async () => {

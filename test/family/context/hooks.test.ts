@@ -51,9 +51,14 @@ test.each([
   '~/missing',
   'sta\\\nrt',
   '# Nothing to do.',
+  'start "5\u00a0min" #\u00a0Starts it.',
 ])("the hook %j passes, and isn't run", async (hook) => {
   await checkHook(hook)
   expect(await readdir(folder)).not.toContain('ran')
+})
+
+test('a no-break space between words is refused with its line', async () => {
+  expect((await errorOf(checkHook('start\nstart\u00a0now'))).message).toMatch(/no-break.* line 2/)
 })
 
 test('a missing word is neither in the error nor in the arguments of Bash', async () => {

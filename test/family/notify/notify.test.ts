@@ -121,6 +121,10 @@ test("a command gets the message, but not the admin's password", async () => {
   })
 })
 
+test('a command may print more than the limit of an answer', async () => {
+  expect(await send(['command:head -c 5000000 /dev/zero'])).toEqual([])
+})
+
 test('a receiver that fails causes a warning without its URL, command or output', async () => {
   process.env['NO_URL'] = 'TOKEN'
   const receivers = [

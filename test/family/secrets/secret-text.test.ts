@@ -114,7 +114,8 @@ test.each([
 
 test.each([
   ['no username', 'TEST-old'],
-  ['no username', '{"password":"TEST-old"'],
+  ["isn't valid JSON", '{"password":"TEST-old"'],
+  ["isn't valid JSON", '{"username":"blue","password":"TEST-old",}'],
   ['no username', '{"password":"TEST-old"}'],
   ['another user', '{"username":"TEST-red","password":"TEST-old"}'],
   ['another user', 'red:TEST-old'],

@@ -27,6 +27,30 @@ families:
 `
 const newFolder = tempFolders()
 
+describe('anchors', () => {
+  const withAliases = (count: number): string =>
+    `${BASE}    notify: [&topic sns:alerts${', *topic'.repeat(count)}]`
+
+  test('one may be used 10,000 times', () => {
+    expect(parseSettings(withAliases(10_000), 'file').family().notify).toHaveLength(10_001)
+    expect(() => parseSettings(withAliases(10_001), 'file')).toThrow('more than 10,000 times')
+  })
+
+  test('nested ones that would expand to a billion values are refused', () => {
+    const levels = Array.from(
+      { length: 9 },
+      (_, level) => `l${level + 1}: &l${level + 1} [${`*l${level},`.repeat(10)}]`,
+    )
+    expect(() => parseSettings(['l0: &l0 x', ...levels].join('\n'), 'file')).toThrow('10,000')
+  })
+
+  test('the variable that an alias of admin-password names is hidden from hooks too', () => {
+    process.env['ALIASED_PASSWORD'] = 'TEST-one'
+    parseSettings(`${BASE}    state-key: &a env:ALIASED_PASSWORD\n    admin-password: *a`, 'file')
+    expect(process.env).not.toHaveProperty('ALIASED_PASSWORD')
+  })
+})
+
 describe("an entry of families with a setting's name", () => {
   test.each([
     'after-change: ./start',

@@ -21,7 +21,9 @@ jest.unstable_mockModule('node:fs', () => ({
   existsSync: redirect(fs.existsSync),
   readFileSync: redirect(fs.readFileSync),
 }))
-const { findCertificateFault } = await import('../../../src/hsm/client-config/certificates.js')
+const { findCertificateFault, readCaExpiry } = await import(
+  '../../../src/hsm/client-config/certificates.js'
+)
 
 const { cert: EXPIRED } = await generate([{ name: 'commonName', value: 'old' }], {
   keyType: 'ec',
@@ -50,4 +52,11 @@ test.each([
   fs.writeFileSync(join(folder, 'customerCA.crt'), caText)
   const paths = { caFile: `${ETC}/customerCA.crt`, files: { certificate: `${ETC}/${name}` } }
   expect(findCertificateFault(paths, undefined, Date.parse('2030'))?.text.headline).toBe(expected)
+})
+
+test('a CA file without end is refused with the limit, and not read', () => {
+  expect(findCertificateFault({ caFile: '/dev/zero', files: {} }, undefined, 0)?.message).toContain(
+    '4 MB',
+  )
+  expect(readCaExpiry('/dev/zero', undefined)).toBeNull()
 })
