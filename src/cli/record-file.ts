@@ -8,60 +8,76 @@ import { readText, writeFileAtomically } from '../core/os/files.js'
 import { formatJson } from '../core/text/printable.js'
 import { closedFamilies, runsOf } from '../dr/record/record.js'
 import { type IncidentRecord, parseRecord, type RunRecord } from '../dr/record/record-schema.js'
+import { findUnrecordedEnd, readStates } from '../dr/record/unrecorded-failback.js'
 import type { Families } from '../family/context/families.js'
-import { readFamily } from '../family/regions/read-family.js'
+import { currentOutage } from '../family/state/outages.js'
 import { extractRecordJson, formatFromExtension } from './output-files.js'
 import { renderIncidentPage } from './views/incident-page.js'
 
 /** The formats in which a record can be written. */
 export const RECORD_FILE_FORMATS = ['html', 'json'] as const
 
+/** What `requireSameOutage` needs to know of a run. */
+interface NewRun {
+  readonly io: Io
+  readonly command: RunRecord['command']
+  /** Whether the run has `--lost`. */
+  readonly declaresOutage: boolean
+}
+
 /**
  * Checks that a run belongs in the file, which holds one outage, either simulated or real.
- * Once that outage has ended, only a run with nothing to do may follow.
- *
- * The file knows only the commands that named it in `--out`. After a failback without that flag,
- * its outage stays open, and the next failover is added to it.
+ * Once that outage has ended, even in a failback without `--out`, only a run with nothing to do may
+ * follow.
  * @param runs the file's runs
- * @param run.declaresOutage whether the run has `--lost`
  * @throws {LockstepError} `FILE_UNUSABLE`
  */
 export async function requireSameOutage(
   out: string,
   runs: readonly RunRecord[],
   families: Families,
-  { io, declaresOutage }: { readonly io: Io; readonly declaresOutage: boolean },
+  { io, command, declaresOutage }: NewRun,
 ): Promise<void> {
-  const closedNames = closedFamilies(runs, families.names)
-  const conflicts = await families.readEach(async (family, skip) => {
-    const simulated = await family.aws.isSimulated(family.settings.members[0])
-    if (simulated !== runs.some((run) => run.simulated))
+  const statesByFamily = await readStates(families, command)
+  function closedNamesIn(someRuns: readonly RunRecord[]): string[] {
+    const endedElsewhere = families.names.filter((name) =>
+      findUnrecordedEnd(someRuns, name, statesByFamily),
+    )
+    return [...closedFamilies(someRuns, families.names), ...endedElsewhere]
+  }
+
+  const closedNames = closedNamesIn(runs)
+  const conflicts = await families.readEach(async ({ aws, settings: { name, members } }) => {
+    if ((await aws.isSimulated(members[0])) !== runs.some((run) => run.simulated))
       return `${out} can't hold both simulated and real runs`
-    if (!closedNames.includes(family.settings.name)) return null
-    const isNewOutage = declaresOutage || (await readFamily(family, skip)).skip.lost.length > 0
+    const isInOutage = declaresOutage || currentOutage(statesByFamily.get(name) ?? []) !== null
+    const isNewOutage = isInOutage && closedNames.includes(name)
     return isNewOutage ? `${out} is the record of an outage that has ended` : null
   })
   const conflict = conflicts
     .map(({ result }) => result)
     .find((result) => typeof result === 'string')
   if (conflict === undefined) return
-  const command = rerunCommand(io)?.withFlags({
-    out: await findNextFileName(out, families.names),
+  const rerun = rerunCommand(io)?.withFlags({
+    out: await findNextFileName(out, (nextRuns) => closedNamesIn(nextRuns).length === 0),
   })
-  const instruction = `Use another file for this outage${command ? ':' : '.'}`
-  throw new LockstepError('FILE_UNUSABLE', conflict, { instruction, command })
+  const instruction = `Use another file for this outage${rerun ? ':' : '.'}`
+  throw new LockstepError('FILE_UNUSABLE', conflict, { instruction, command: rerun })
 }
 
 /**
  * Returns a name such as `outage-2.html`, whose file is new or has an open outage. So a failback
  * that is pasted from the runbook is led to the same file as its failover was.
  */
-async function findNextFileName(path: string, families: readonly string[]): Promise<string> {
+async function findNextFileName(
+  path: string,
+  isOpen: (runs: readonly RunRecord[]) => boolean,
+): Promise<string> {
   const extension = extname(path)
   for (let number = 2; ; number++) {
     const name = `${path.slice(0, -extension.length)}-${number}${extension}`
     const runs = await readRuns(name).catch(() => null)
-    if (runs && closedFamilies(runs, families).length === 0) return name
+    if (runs && isOpen(runs)) return name
   }
 }
 
@@ -77,7 +93,7 @@ export function writeRecord(path: string, record: IncidentRecord): Promise<void>
  *   evidence that must not be overwritten
  */
 export async function readRuns(path: string): Promise<RunRecord[]> {
-  const text = existsSync(path) ? await readText(path) : ''
+  const text = existsSync(path) ? await readText(path, { isStored: true }) : ''
   if (text === '') return []
   const json = extractRecordJson(text)
   const parsed = json === null ? "exists, and isn't the record of an outage" : parseRecord(json)

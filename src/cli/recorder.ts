@@ -10,6 +10,7 @@ import {
   recordRun,
 } from '../dr/record/record.js'
 import type { IncidentRecord, RunRecord, TimelineEntry } from '../dr/record/record-schema.js'
+import { withUnrecordedEnds } from '../dr/record/unrecorded-failback.js'
 import type { Families, FamilyOutcome } from '../family/context/families.js'
 import { readFamily } from '../family/regions/read-family.js'
 import type { CommandResult } from '../family/results/command-result.js'
@@ -58,7 +59,7 @@ export class Recorder {
   #keyTimer: NodeJS.Timeout | undefined
   #hasUnsavedKeys = false
   #hasEnded = false
-  #familyNames: readonly string[] = []
+  #families: Families | undefined
   #callers: Promise<FamilyOutcome<CallerIdentities>[]> = Promise.resolve([])
 
   /**
@@ -89,9 +90,10 @@ export class Recorder {
     if (flags.out && this.earlierRuns.length > 0)
       await requireSameOutage(flags.out, this.earlierRuns, families, {
         io: this.io,
+        command: name,
         declaresOutage: Boolean(flags.lost),
       })
-    this.#familyNames = families.names
+    this.#families = families
     const takesLostFromState = name === 'failover' && !flags.lost
     // A private network may have no route to STS, so ask it only if the record will be used.
     if (flags.out || flags.json)
@@ -99,6 +101,10 @@ export class Recorder {
         identifyCaller(family, takesLostFromState ? (await readFamily(family, skip)).skip : skip),
       )
     this.#followEvents(families.names.length === 1 ? families.names[0] : undefined)
+  }
+
+  get #familyNames(): readonly string[] {
+    return this.#families?.names ?? []
   }
 
   /** Adds a line to the record's timeline. */
@@ -135,7 +141,11 @@ export class Recorder {
     this.#hasEnded = true
     clearTimeout(this.#keyTimer)
     await this.#saving
-    const record = await this.#buildRecord(results)
+    const record = await this.#buildRecord(
+      this.#families && this.command.name === 'failback'
+        ? await withUnrecordedEnds(this.earlierRuns, this.#families, results)
+        : results,
+    )
     const { out, 'dry-run': isDryRun } = this.command.flags
     if (out === undefined || isDryRun) return record
     const error = await catchExpected(writeRecord(out, record))

@@ -1,7 +1,12 @@
 // The verdict of an outage's record, which its headline and its sign-off both show.
 
 import { capitalize, formatList } from '../../core/text/format.js'
-import { failoverResults, hasSucceeded, resultsByFamily } from '../../dr/record/record.js'
+import {
+  failoverResults,
+  hasEndedOutage,
+  hasSucceeded,
+  resultsByFamily,
+} from '../../dr/record/record.js'
 import type { FamilyRecord, RunRecord } from '../../dr/record/record-schema.js'
 import type { Verdict } from '../render/style.js'
 
@@ -32,11 +37,6 @@ export function verdictOnIncident(runs: readonly RunRecord[]): Verdict {
     ({ failover, failback }) => failover && hasWorkingRegion(failover) && failback,
   )
   return isRecovered ? verdictOnRecovery(outages) : verdictOnGaps(outages)
-}
-
-/** Tells whether a result is that of a failback that has ended an outage. */
-export function hasEndedOutage({ isOver, outcome }: FamilyRecord): boolean {
-  return isOver && outcome !== 'up-to-date'
 }
 
 /** Tells whether a run has seen any of the family's Regions work. */
@@ -73,10 +73,16 @@ function verdictOnRecovery(outages: readonly FamilyOutage[]): Verdict {
   const givenUp = formatList([...new Set(outages.flatMap((outage) => outage.givenUp))])
   const recovery = `${listFamilies(outages)} recovered from the loss of ${listLost(outages)}`
   const text = givenUp ? `${recovery}, and gave up ${givenUp}` : recovery
-  const caveats = [
-    outages.some(({ failback }) => failback?.outcome !== 'done') && 'with work left to do',
+  const gaps = [
     outages.some(({ attempts }) => !hasLastSucceeded(attempts)) &&
-      "but the last failover wasn't complete",
+      "the last failover wasn't complete",
+    outages.some(({ failback }) => failback?.outcome === 'up-to-date') &&
+      "this record lacks the failback's details",
+  ].filter(Boolean)
+  const caveats = [
+    outages.some(({ failback }) => failback && !hasSucceeded(failback.outcome)) &&
+      'with work left to do',
+    gaps.length > 0 && `but ${gaps.join(', and ')}`,
   ].filter(Boolean)
   return { tone: caveats.length > 0 ? 'warning' : 'ok', text: [text, ...caveats].join(', ') }
 }

@@ -31,7 +31,7 @@ type CommandFacts = Omit<
 >
 
 /** A family's result. After an error, it has none of the details. */
-type RecordableResult = CommandResult &
+export type RecordableResult = CommandResult &
   Partial<Pick<FailbackResult, 'lost' | 'givenUp' | 'interrupted' | 'isOver' | 'keys' | 'regions'>>
 
 /** The AWS identities that a run uses for a family: an ARN, or `unknown`, for each Region. */
@@ -119,6 +119,11 @@ export function resultsByFamily(runs: readonly RunRecord[]): Map<string, readonl
 /** Returns each family's result in each failover, oldest first. */
 export function failoverResults(runs: readonly RunRecord[]): FamilyRecord[] {
   return runs.flatMap(({ command, families }) => (command === 'failover' ? families : []))
+}
+
+/** Tells whether a result is that of a failback that has ended an outage, or has found its end. */
+export function hasEndedOutage({ isOver, lost }: FamilyRecord): boolean {
+  return isOver && lost.length > 0
 }
 
 /** Tells whether a run has done all that there was to do. */

@@ -32,6 +32,23 @@ export function outagesSinceFailback(state: RegionState): Outage[] {
   return openOutageOf(state) ? state.outages.slice(lastFailback + 1) : []
 }
 
+/** An outage that has ended. */
+export type EndedOutage = Outage & { readonly ended: NonNullable<Outage['ended']> }
+
+/** Returns the outage whose failback was the first after `since` to leave no Region lost. */
+export function firstEndAfter(
+  states: readonly RegionState[],
+  since: string,
+): EndedOutage | undefined {
+  const outages = states.flatMap((state) => state.outages)
+  const wasAnyOpen = (time: string): boolean =>
+    outages.some(({ at, ended }) => at <= time && (!ended || ended.at > time))
+  return outages
+    .filter((outage): outage is EndedOutage => outage.ended?.kind === 'failback')
+    .sort((a, b) => a.ended.at.localeCompare(b.ended.at))
+    .find(({ ended }) => ended.at > since && !wasAnyOpen(ended.at))
+}
+
 /** Tells whether no failover or failback has come between two readings of an open outage. */
 export function isSameOutage(a: Outage | null, b: Outage | null): boolean {
   return (a && declaredAt(a)) === (b && declaredAt(b))

@@ -1,6 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
+import { verdictOnIncident } from '../../../src/cli/views/incident-verdict.js'
+import type { RunRecord } from '../../../src/dr/record/record-schema.js'
 import { pageText } from '../../assertions/screens.js'
 import { runOnFleet } from '../../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../../harness/in-process-utilities.js'
@@ -10,6 +12,7 @@ import { A, AP, B, C, EU, US } from '../../world/layout.js'
 
 const FAILOVER = `dr:failover payments --yes --lost ${US} --out dr.html`
 const FAILBACK = 'dr:failback payments --yes --out dr.html'
+const UNRECORDED_FAILBACK = 'dr:failback payments --yes'
 const RECOVERED = `payments recovered from the loss of ${US}`
 const NO_REGION = `failover of payments from ${US} found no working Region`
 
@@ -109,15 +112,65 @@ test("a drill whose standby AWS doesn't let start is recorded as failed, and its
   expect(history).toMatchObject([{ result: 'done' }, { result: 'done' }])
 })
 
-test("a failed drill doesn't inherit the success of one whose failback had no --out", async () => {
+test('repeating a failback with --out completes the record, which then is never green', async () => {
   await using drill = await startDrill()
   await drill.run(FAILOVER)
-  await drill.run('dr:failback payments --yes')
+  await drill.run(UNRECORDED_FAILBACK)
+  for (let count = 0; count < 2; count++) {
+    expect((await drill.run(FAILBACK)).exitCode).toBe(0)
+    const text = await drill.text()
+    expect(text).toContain(`!${RECOVERED}, but this record lacks the failback's details\n`)
+    expect(text).toContain('Ended (UTC)not recorded')
+    expect(text.match(/user\/simulated failed back on /g)).toHaveLength(1)
+  }
+})
+
+test('after failbacks without --out, a new outage is led to a file that is accepted', async () => {
+  await using drill = await startDrill()
+  for (const name of ['dr.html', 'dr-2.html']) {
+    await drill.run(FAILOVER.replace('dr.html', name))
+    await drill.run(UNRECORDED_FAILBACK)
+  }
+  const ended = await drill.read()
+  for (const command of [FAILOVER, FAILBACK]) {
+    const { error } = JSON.parse((await drill.run(`${command} --json`)).stdout)
+    await drill.run(`${error.remedy.command.replace('lockstep dr ', 'dr:')} --yes`)
+  }
+  expect(await drill.read()).toBe(ended)
+  expect(await drill.read('dr-3.html')).toContain(RECOVERED)
+})
+
+test('a failback without --out that leaves a Region lost leaves the record open', async () => {
+  await using drill = await startDrill({ destinations: [`${EU}/${B}`], cold: [`${AP}/${C}`] })
+  await drill.run(`${FAILOVER} --lost ${AP}`)
+  await drill.run(`${UNRECORDED_FAILBACK} --skip ${AP}`)
+  expect((await drill.run(FAILBACK)).stderr).toContain('Wrote dr.html')
+  expect(await drill.text()).toContain(`✔${RECOVERED}`)
+})
+
+test("in a record with two drills, a failed one doesn't inherit the success of the first", async () => {
+  await using drill = await startDrill()
+  const recordOf = async (line: string): Promise<RunRecord> =>
+    JSON.parse((await drill.run(`${line} --json`)).stdout)
+  const failover = `dr:failover payments --yes --lost ${US}`
+  const first = await recordOf(failover)
+  await drill.run(UNRECORDED_FAILBACK)
   await drill.fault('unreachable', '--region', EU)
-  await drill.run(FAILOVER)
+  const second = await recordOf(failover)
   await drill.fault('unreachable', '--off')
+  expect(verdictOnIncident([first, second, await recordOf(UNRECORDED_FAILBACK)])).toEqual({
+    tone: 'warning',
+    text: `The last ${NO_REGION}`,
+  })
+})
+
+test('a record of more than 4 MB can still be added to, and no other report replaces it', async () => {
+  await using drill = await startDrill()
+  await drill.run(FAILOVER)
+  await writeFile(join(drill.dir, 'dr.html'), (await drill.read()) + ' '.repeat(4_000_000))
+  expect((await drill.run('check payments --out dr.html')).stderr).toContain('is the record')
   await drill.run(FAILBACK)
-  expect(await drill.text()).toContain(`!The last ${NO_REGION}\n`)
+  expect(await drill.text()).toContain(`✔${RECOVERED}`)
 })
 
 test('a failover in which only one of two standbys works gets a warning', async () => {
