@@ -68,7 +68,7 @@ export async function addFamily(
   throwIfInterrupted(search.io.signal)
   if (family.users.length === 0) throw missingUserError(name, chosen, search)
   const oldText = isNewFile ? HEADER : await readText(path)
-  const text = withFamily(oldText, family, chosen)
+  const text = withFamily(oldText, existingFile?.defaults ?? {}, family, { ...chosen, search })
   const settings = requireValidFamily(text, path, name)
   await check?.(settings)
   throwIfInterrupted(search.io.signal)

@@ -236,7 +236,10 @@ function typeInTurn(...answers: string[]): void {
 
 async function setAdminPassword(source: string): Promise<void> {
   const text = await readFile('lockstep.yaml', 'utf8')
-  await writeFile('lockstep.yaml', text.replace(/(?<=admin-password: ).*/, source))
+  await writeFile(
+    'lockstep.yaml',
+    text.replace(/(# )?admin-password: .*/, `admin-password: ${source}`),
+  )
 }
 
 function lastCommand(screen: string): string {

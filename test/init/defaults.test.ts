@@ -1,0 +1,74 @@
+// `init` on a lockstep.yaml whose `defaults` name clusters.
+
+import { readFile, writeFile } from 'node:fs/promises'
+import { afterAll, afterEach, expect, test } from '@jest/globals'
+import nock from 'nock'
+import { parse, stringify } from 'yaml'
+import { openAws } from '../../src/aws/open-aws.js'
+import { parseClusterRef } from '../../src/core/model/cluster.js'
+import { addFamily } from '../../src/init/add-family.js'
+import { useAwsEnvironment } from '../aws/stand-ins.js'
+import { serveFixture } from '../discovery/fixture-regions.js'
+import { RecordingIo } from '../harness/io.js'
+
+const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
+/** A cluster that no search finds. */
+const ELSEWHERE = 'ap-south-1/cluster-zzzzzzzzzzz'
+const OWN_SECRET = { cluster: B, secret: 'eu/{family}' }
+const home = useAwsEnvironment()
+
+afterEach(() => nock.cleanAll())
+afterAll(() => nock.restore())
+
+test.each([
+  ['the same clusters', { source: A, destinations: [OWN_SECRET] }, []],
+  ['the same clusters as --cluster', { source: A, destinations: [OWN_SECRET] }, [A, B]],
+  ['another source', { source: B, destinations: [A] }, []],
+  ['a Region with only backups', { source: A, destinations: [B], cold: ['eu-north-1'] }, [A, B]],
+  ['a clone in another account', { source: A, destinations: [B, ELSEWHERE] }, [A]],
+])('a new family inherits defaults with %s', async (_, defaults, refs) => {
+  expect(await clusterKeysAfterInit(defaults, refs)).toEqual({})
+})
+
+test.each([
+  [
+    'a clone that defaults lacks',
+    { source: OWN_SECRET },
+    [],
+    { source: A, destinations: [OWN_SECRET] },
+  ],
+  [
+    'another source',
+    { source: A, destinations: [OWN_SECRET] },
+    [B],
+    { source: OWN_SECRET, destinations: [A] },
+  ],
+  [
+    'fewer clusters',
+    { source: A, destinations: [B], cold: [ELSEWHERE, 'eu-north-1'] },
+    [A, A],
+    { source: A, destinations: [], cold: ['eu-north-1'] },
+  ],
+  [
+    "a secret that isn't an earlier family's",
+    { source: A, destinations: [{ cluster: B, admin: 'officer', secret: 'eu/old' }] },
+    [],
+    { source: A, destinations: [{ cluster: B, admin: 'officer' }] },
+  ],
+])('a new family with %s lists its clusters, which keep their own keys', async (_, defaults, refs, keys) => {
+  expect(await clusterKeysAfterInit(defaults, refs)).toEqual(keys)
+})
+
+/** Adds a family, and returns the keys that were written for its clusters. */
+async function clusterKeysAfterInit(clusterKeys: object, clusters: string[]): Promise<object> {
+  serveFixture()
+  const file = home.path('lockstep.yaml')
+  const defaults = { ...clusterKeys, secret: 'hsm/{family}' }
+  const old = { users: ['old'], state: 'secretsmanager:old' }
+  await writeFile(file, stringify({ defaults, families: { old } }))
+  const io = new RecordingIo()
+  const refs = clusters.flatMap((ref) => parseClusterRef(ref) ?? [])
+  await addFamily({ aws: openAws(io), io, refs }, { name: 'added', users: ['app'], file })
+  const { source, destinations, cold } = parse(await readFile(file, 'utf8')).families.added
+  return { source, destinations, cold }
+}
