@@ -23,6 +23,22 @@ export function profileName({ profile }: Identity): string {
   return profile ?? (process.env['AWS_PROFILE'] || process.env['AWS_DEFAULT_PROFILE'] || 'default')
 }
 
+/**
+ * Refuses an empty `AWS_PROFILE`, which may have been meant to name another account than the default.
+ * It's harmless beside keys in the environment, which override it, and without a named profile.
+ * @throws {LockstepError} `USAGE`
+ */
+export async function requireNoEmptyProfile(): Promise<void> {
+  if (process.env['AWS_PROFILE'] !== '' || process.env['AWS_ACCESS_KEY_ID']) return
+  const sections = Object.keys(await readProfiles())
+  if (sections.every((name) => /^(default$|sso-session\.|services\.)/.test(name))) return
+  throw new LockstepError(
+    'USAGE',
+    "AWS_PROFILE is empty, so lockstep can't tell which account to search",
+    'Set it to a profile, or add --profile NAME. For the default account, unset AWS_PROFILE.',
+  )
+}
+
 /** Reads a profile's settings, which apply even if the keys come from the environment. */
 export async function readProfile(identity: Identity): Promise<Section> {
   return (await readProfiles())[profileName(identity)] ?? {}

@@ -1,9 +1,12 @@
 import { Flags } from '@oclif/core'
 import { LockstepError } from '../core/errors/errors.js'
 import type { ClusterRef } from '../core/model/cluster.js'
-import type { ClusterSelector } from '../discovery/choose-clusters.js'
+import { tryOrNull } from '../core/try-or-null.js'
+import { type ClusterSelector, chooseClusters } from '../discovery/choose-clusters.js'
 import type { FamilyContext, OpenFamilyOptions } from '../family/context/family.js'
+import { haveSameAccess } from '../family/settings/settings.js'
 import { hasSettingsFile, SETTINGS_FILE } from '../family/settings/settings-file.js'
+import { chooseUtility } from '../hsm/client-config/installation.js'
 import { FamilyCommand } from './family-command.js'
 import { clusterFlag, regionFlag } from './flags.js'
 
@@ -40,12 +43,15 @@ export abstract class ClustersCommand extends FamilyCommand {
   /**
    * Opens the family. If `--cluster` or several profiles are given, or there is no lockstep.yaml to
    * use, it returns what is needed to find the clusters in AWS instead.
+   * @param isForChange whether the command changes HSMs. It then acts as one family's admin, so it
+   *   needs that family's name even if the others have the same clusters.
    * @throws {LockstepError} `USAGE` if those flags are combined with a family's name or `--file`
    */
   protected async openClusters(
     name: string | undefined,
     { cluster, profile, file }: ClusterFlags,
     options?: OpenFamilyOptions,
+    isForChange = false,
   ): Promise<FamilyContext | ClusterSelector> {
     const namesClusters = cluster !== undefined || (profile !== undefined && profile.length > 1)
     const namesFamily = name !== undefined || file !== undefined
@@ -57,9 +63,31 @@ export abstract class ClustersCommand extends FamilyCommand {
         `A family's clusters and their accounts are in ${SETTINGS_FILE}.`,
       )
     }
-    if (namesFamily || (hasSettingsFile() && !namesClusters)) return this.openFamily(name, options)
+    if (namesFamily || (hasSettingsFile() && !namesClusters)) {
+      const mayBeAny = name === undefined && !isForChange
+      return mayBeAny ? this.#openAnyFamily(options) : this.openFamily(name, options)
+    }
     const { aws, io } = this
-    return { aws, io, refs: cluster ?? [], profiles: profile }
+    return { aws, io, refs: cluster ?? [], profiles: profile, isForChange }
+  }
+
+  /**
+   * Opens the first family, if all families reach the same clusters in the same way.
+   * @throws {LockstepError} `USAGE` if they don't
+   */
+  async #openAnyFamily(options?: OpenFamilyOptions): Promise<FamilyContext> {
+    const file = await this.readSettings()
+    const first = tryOrNull(() => file.family(file.names[0]))
+    const others = first?.neighbors?.filter((other) => haveSameAccess(first, other)) ?? []
+    // Without a name, this opens the only family, or else asks for one.
+    if (first === null || others.length < file.names.length - 1)
+      return this.openFamily(undefined, options)
+    const family = await this.openFamily(first.name, options)
+    if (others.every(({ utility }) => utility === first.utility)) return family
+    // A family without `utility` may still use the one that another family names.
+    const { clusters } = await chooseClusters(family, this.skip)
+    const utilities = new Set([first, ...others].map((one) => chooseUtility(one, clusters)))
+    return utilities.size === 1 ? family : this.openFamily(undefined, options)
   }
 
   /** Opens every family of lockstep.yaml except `opened`. Without that file, the list is empty. */

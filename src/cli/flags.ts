@@ -27,6 +27,12 @@ export const familyArg = Args.string({
   ignoreStdin: true,
 })
 
+/** The argument of the commands that take one family, but need nothing of it except its clusters. */
+export const clustersFamilyArg = Args.string({
+  description: 'A family of lockstep.yaml; not needed if all reach the same clusters alike',
+  ignoreStdin: true,
+})
+
 /** The argument of the commands that take any number of families. */
 export const familiesArg = Args.string({
   description: 'Families of lockstep.yaml; by default all',

@@ -74,7 +74,8 @@ export abstract class UsersCommand extends ClustersCommand {
     flags: ClusterFlags & { readonly 'admin-password'?: readonly AdminPasswordFlag[] | undefined },
     { changesUser } = { changesUser: false },
   ): Promise<ClonesContext> {
-    const from = await this.openClusters(name, flags, { adminPasswords: flags['admin-password'] })
+    const options = { adminPasswords: flags['admin-password'] }
+    const from = await this.openClusters(name, flags, options, changesUser)
     const openingOthers = this.openOtherFamilies(from, flags.file)
     const otherFamilies = await (changesUser ? openingOthers : openingOthers.catch(() => []))
     const clones = await openClones(from, {

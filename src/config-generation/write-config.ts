@@ -8,7 +8,13 @@ import { formatCluster } from '../core/model/cluster.js'
 import { describeSingleHsm } from '../core/model/cluster-health.js'
 import { Skip } from '../core/model/skip.js'
 import type { UtilityName } from '../core/model/utility.js'
-import { fileError, readText, requireReplaceable, writeFileAtomically } from '../core/os/files.js'
+import {
+  fileError,
+  readBytes,
+  readText,
+  requireReplaceable,
+  writeFileAtomically,
+} from '../core/os/files.js'
 import { ExternalCommand } from '../core/steps/command.js'
 import { shellQuote } from '../core/text/format.js'
 import { hasComments } from '../core/text/jsonc.js'
@@ -16,6 +22,7 @@ import { printable } from '../core/text/printable.js'
 import { type ClusterSelector, chooseClusters } from '../discovery/choose-clusters.js'
 import type { FamilyContext } from '../family/context/family.js'
 import {
+  type ClientConfig,
   type HostConfig,
   parseHostConfig,
   readHostConfig,
@@ -28,9 +35,13 @@ import {
   isHostConfig,
 } from '../hsm/client-config/installation.js'
 import { type GeneratedConfig, generateConfig } from './generate-config.js'
+import { requireNoMissedServer } from './missed-servers.js'
 
 const COMMENTS_DROPPED =
   "The new config doesn't keep the old one's comments. Copy any that you still need."
+
+const WRONG_ENCODING =
+  "The old config has a byte order mark or is in UTF-16, so AWS's utility may refuse it."
 
 /** The flags of `config generate`. */
 export interface ConfigRequest {
@@ -82,21 +93,25 @@ export async function writeConfig(
   const baseText = base ? await readText(base) : oldText
   const configToUpdate = base ? parseHostConfig(base, baseText) : existingConfig
   const generated = await generateForRequest(selection, request, existingConfig, configToUpdate)
-  const isUpToDate = isDeepStrictEqual(existingConfig?.content, generated.config)
-  const dropsComments = !isUpToDate && [oldText, baseText].some(hasComments)
+  const hasSameContent = isDeepStrictEqual(existingConfig?.content, generated.config)
+  const dropsComments = !hasSameContent && [oldText, baseText].some(hasComments)
+  const savedText = await textAsSaved(existingConfig, oldText)
   const result = {
     ...generated,
-    warnings: [...generated.warnings, ...(dropsComments ? [COMMENTS_DROPPED] : [])],
+    warnings: [
+      ...generated.warnings,
+      ...(dropsComments ? [COMMENTS_DROPPED] : []),
+      ...(savedText === oldText ? [] : [WRONG_ENCODING]),
+    ],
     isNew: existingConfig === null,
     diff: '',
     changed: false,
     backup: null,
   }
-  if (out === undefined || isUpToDate) return result
+  const newText = hasSameContent ? oldText : formatLike(oldText, generated.config)
+  if (out === undefined || newText === savedText) return result
 
-  const indent = /^[ \t]+(?=\S)/m.exec(oldText)?.[0] ?? 4
-  const newText = `${JSON.stringify(generated.config.document, null, indent)}\n`
-  const diff = createPatch(printable(out), oldText, newText, undefined, undefined, {
+  const diff = createPatch(printable(out), savedText, newText, undefined, undefined, {
     context: 3,
     headerOptions: FILE_HEADERS_ONLY,
   })
@@ -106,6 +121,21 @@ export async function writeConfig(
   const backup = existingConfig && (await backUp(out))
   await writeFileAtomically(out, newText)
   return { ...result, diff, changed: true, backup }
+}
+
+/**
+ * Returns a config's text with a byte order mark, unless its file is plain UTF-8. `readText` hides
+ * that mark and UTF-16, but CMU 3.4.4 refuses them.
+ */
+async function textAsSaved(config: HostConfig | null, text: string): Promise<string> {
+  const isPlain = config === null || Buffer.from(text).equals(await readBytes(config.path))
+  return isPlain ? text : `\ufeff${text}`
+}
+
+/** Formats a config with the indentation of an older text. */
+function formatLike(oldText: string, { document }: ClientConfig): string {
+  const indent = /^[ \t]+(?=\S)/m.exec(oldText)?.[0] ?? 4
+  return `${JSON.stringify(document, null, indent)}\n`
 }
 
 /**
@@ -163,6 +193,11 @@ async function generateForRequest(
     skip,
   }
   const generated = await generateConfig(clusters, options)
+  // A family, several values of `--cluster` and `--skip` all say which clusters to leave out.
+  const wantsAll = 'refs' in selection && selection.refs.length < 2 && skip.regions.length === 0
+  const oldConfigs = [configToUpdate, existingConfig].filter((config) => config !== null)
+  for (const oldConfig of new Set(wantsAll ? oldConfigs : []))
+    await requireNoMissedServer(oldConfig, generated.config, listed)
   const warnings = [
     ...cold.map((cluster) => `${formatCluster(cluster)} has no HSMs, so it isn't in the config.`),
     ...clusters.flatMap((cluster) => describeSingleHsm(cluster) ?? []),

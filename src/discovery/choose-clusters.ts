@@ -29,6 +29,7 @@ import {
   SilentOptInRegionError,
   searchProfiles,
 } from './discover.js'
+import { requireClonesToSkip } from './skipped-regions.js'
 
 /**
  * The most Regions that an outage is likely to affect. If more don't answer, this host probably has
@@ -55,6 +56,8 @@ export interface ClusterSelector {
   readonly known?: readonly ClusterSettings[] | undefined
   /** Whether even a Region that is denied, or has no route, makes the search fail. */
   readonly mustSearchEverywhere?: boolean
+  /** Whether the command changes the clusters, so that a mistyped `--skip` would do harm. */
+  readonly isForChange?: boolean
 }
 
 /** The clones that a command works on. */
@@ -79,7 +82,7 @@ interface FoundClusters {
 
 /**
  * Finds the clusters of a family, or those that `--cluster` names.
- * @param skip lockstep makes no AWS calls to its Regions
+ * @param skip lockstep makes no AWS calls to its Regions, except to check them for `isForChange`
  * @throws {LockstepError} `USAGE`, `CLUSTER_NOT_FOUND`, `CLUSTER_UNUSABLE`, `NOT_A_CLONE`, or one
  *   of the `AWS_` codes, also if the search for clones has failed in a Region
  */
@@ -129,7 +132,7 @@ async function listRegion(family: FamilyContext, region: RegionName): Promise<re
   )
 }
 
-/** Searches AWS for the clusters that the flags select. It warns or throws if it may have missed clones. */
+/** Searches AWS for the clusters that the flags select. */
 async function findBySelector(selector: ClusterSelector, skip: Skip): Promise<FoundClusters> {
   const refs = selector.refs.filter(({ region }) => !region || !skip.regions.includes(region))
   if (refs.length === 0 && selector.refs.length > 0) return { clones: [], listed: [] }
@@ -143,25 +146,35 @@ async function findBySelector(selector: ClusterSelector, skip: Skip): Promise<Fo
     excludedRegions: skip.regions,
   })
   const namedClusters = [...new Set(refs.map((ref) => requireCluster(discovery, ref)))]
-  if (isExact) return { clones: namedClusters, listed: discovery.clusters }
+  const clones = isExact ? namedClusters : findClones(selector, discovery, namedClusters[0])
+  if (selector.isForChange) await requireClonesToSkip(selector, skip.regions, clones, discovery)
+  return { clones, listed: discovery.clusters }
+}
 
+/**
+ * Returns the named cluster, or else the only source, and then its clones. It warns or throws if the
+ * search may have missed some.
+ */
+function findClones(selector: ClusterSelector, discovery: Discovery, named?: Cluster): Cluster[] {
   for (const failure of formatRegionFailures(discovery.failures)) {
     selector.io.report({
       type: 'warning',
       message: failure.withPrefix('The search may have missed some clones: '),
     })
   }
-  const source = namedClusters[0] ?? requireOnlySource(discovery, selector.known)
+  const source = named ?? requireOnlySource(discovery, selector.known)
   const group = discovery.groups.find(({ clusters }) => clusters.includes(source))
   const clones = [...new Set([source, ...(group?.clusters ?? [])])]
-  for (const { clusterId, message } of discovery.unseenOrigins) {
-    if (clones.some((clone) => clone.clusterId === clusterId)) {
-      selector.io.report({ type: 'warning', message })
-    }
-  }
+  const origins = discovery.unseenOrigins.filter(({ clusterId }) =>
+    clones.some((clone) => clone.clusterId === clusterId),
+  )
+  for (const { message } of origins) selector.io.report({ type: 'warning', message })
   const { failures } = discovery
-  const fatalFailures = selector.mustSearchEverywhere ? failures : unexpectedFailures(failures)
-  if (fatalFailures[0] === undefined) return { clones, listed: discovery.clusters }
+  const usedRegions = origins.map(({ originRegion }) => originRegion)
+  const fatalFailures = selector.mustSearchEverywhere
+    ? failures
+    : unexpectedFailures(failures, usedRegions)
+  if (fatalFailures[0] === undefined) return clones
   throw new LockstepError(
     fatalFailures[0].error.code,
     new Message(
@@ -176,14 +189,21 @@ async function findBySelector(selector: ClusterSelector, skip: Skip): Promise<Fo
  * Leaves out the failures that a healthy setup meets at every search: a policy may deny the unused
  * Regions, a private network may have no route to them, and a Region that the account has never
  * enabled may be down for months.
+ * @param usedRegions the Regions that a clone came from, in which no failure is expected
  */
-function unexpectedFailures(failures: readonly RegionFailure[]): RegionFailure[] {
+function unexpectedFailures(
+  failures: readonly RegionFailure[],
+  usedRegions: readonly (string | null)[],
+): RegionFailure[] {
   const suspects = failures.filter(
     ({ error }) => error.code !== 'AWS_DENIED' && !(error instanceof SilentOptInRegionError),
   )
   const unanswered = suspects.filter(({ error }) => error.code === 'AWS_UNREACHABLE')
   const withoutRoute = regionsOf(unanswered).length > MAX_REGIONS_DOWN ? unanswered : []
-  return suspects.filter((failure) => !withoutRoute.includes(failure))
+  const unexpected = suspects.filter((failure) => !withoutRoute.includes(failure))
+  return failures.filter(
+    (failure) => unexpected.includes(failure) || usedRegions.includes(failure.region),
+  )
 }
 
 /**

@@ -1,6 +1,7 @@
 import { type Aws, type AwsScope, scopeKey } from '../aws/aws.js'
 import { type Backup, describeBackups, describeClusters } from '../aws/cloudhsm.js'
 import { mayBeDisabledRegion } from '../aws/errors.js'
+import { requireNoEmptyProfile } from '../aws/profiles.js'
 import {
   CLOUDHSM_REGIONS,
   OPT_IN_REGIONS,
@@ -53,6 +54,8 @@ interface UnseenOrigin {
    * The origin's cluster ID. Null if AWS doesn't list the backup that the clone was created from.
    */
   readonly originId: string | null
+  /** The origin's Region, which is null in the same case. */
+  readonly originRegion: string | null
   /** A whole sentence that explains this to the operator. */
   readonly message: string
 }
@@ -128,7 +131,8 @@ export async function discoverClusters(aws: Aws, search: SearchOptions): Promise
 
 /**
  * Searches for clusters with the values of the flags `--profile`, `--region` and `--cluster`.
- * @throws {LockstepError} the first Region's error if no Region answered
+ * @throws {LockstepError} the first Region's error if no Region answered, or `USAGE` if an empty
+ *   `AWS_PROFILE` leaves the account in doubt
  */
 export async function searchProfiles(
   aws: Aws,
@@ -138,6 +142,8 @@ export async function searchProfiles(
   },
 ): Promise<Discovery> {
   const { profiles = [undefined], refs = [], regions, excludedRegions } = options
+  // A cluster's ID settles the account, since no other account would list it.
+  if (refs.length === 0 && profiles.includes(undefined)) await requireNoEmptyProfile()
   const scopes: AwsScope[] = []
   for (const profile of profiles) {
     for (const ref of refs.length > 0 ? refs : [undefined]) {
@@ -301,7 +307,7 @@ function findUnseenOrigins(
       // the one that wasn't created from a backup.
       if (clusters.some(({ sourceBackupId }) => sourceBackupId === null)) return []
       const message = `${formatCluster(cluster)} was created from a backup that AWS didn't list, so the cluster it was cloned from is unknown.`
-      return [{ clusterId, region, originId: null, message }]
+      return [{ clusterId, region, originId: null, originRegion: null, message }]
     }
     const originId = backup.clusterId
     const originRegion = backup.sourceRegion ?? backup.region
@@ -310,6 +316,6 @@ function findUnseenOrigins(
     const owner = backup.account === null ? 'another account' : `account ${backup.account}`
     const where = backup.isShared ? owner : "a Region that wasn't searched"
     const message = `${formatCluster(cluster)} is a clone of ${originRegion}/${originId}, in ${where}.`
-    return [{ clusterId, region, originId, message }]
+    return [{ clusterId, region, originId, originRegion, message }]
   })
 }

@@ -40,3 +40,24 @@ test('status and check resume all only if they have seen every family, since ano
     expect(pageText(withTypo.stdout)).not.toContain('--all')
   }
 })
+
+test.each([
+  ['needs no name', 'the same clusters', {}],
+  ['needs no name', 'the utility that the first uses anyway', { utility: 'cloudhsm-cli' }],
+  ['needs a name', 'fewer clusters', { destinations: [] }],
+  ['needs a name', 'another role', { 'role-arn': 'arn:aws:iam::111122223333:role/other' }],
+  ['needs a name', 'another client config', { 'client-config': 'other.cfg' }],
+])('a command that changes no HSM %s beside a family with %s', async (need, _, keys) => {
+  await using fleet = await simulateSharedClusters(NAMES)
+  const defaults = { source: `${US}/${A}`, destinations: [`${EU}/${B}`] }
+  const families = {
+    p1: { users: ['p1'], state: 'secretsmanager:p1' },
+    p2: { users: ['p2'], state: 'secretsmanager:p2', ...keys },
+  }
+  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify({ defaults, families }))
+  const host = { cwd: fleet.dir, env: { ...fleet.env, OLD: 'TEST-old-1' } }
+  for (const line of ['users:list', 'users:verify --user p2 --password env:OLD', 'config:generate'])
+    expect((await runOnFleet(host, line)).exitCode).toBe(need === 'needs a name' ? 2 : 0)
+  const change = await runOnFleet(host, 'users:set-password --user p3 --password env:OLD --yes')
+  expect(change.stderr).toContain('has several families')
+})

@@ -119,6 +119,35 @@ describe('config generate', () => {
     expect(await mentionsComments({ out })).toBe(true)
   })
 
+  test.each([
+    ['a byte order mark', 'utf8'],
+    ['UTF-16', 'utf16le'],
+  ] as const)('a file with %s is out of date, and an update changes nothing else', async (_, encoding) => {
+    serveFixture()
+    const out = home.path('merged.cfg')
+    await writeConfig(family(), { out })
+    const text = (await readFile(out, 'utf8')).replaceAll('\n', '\r\n')
+    await writeFile(out, `\ufeff${text}`, encoding)
+    const result = await writeConfig(family(), { out, check: true })
+    expectScreen(
+      'config-encoding.txt',
+      textOf(renderConfig(result, out)).replaceAll(out, 'merged.cfg'),
+    )
+    await writeConfig(family(), { out })
+    expect(await readFile(out, 'utf8')).toBe(text)
+    expect(await writeConfig(family(), { out })).toMatchObject({ diff: '', warnings: [] })
+  })
+
+  test.each([
+    ['a missing comma', '{\r\n// Ours\r\n"servers": [{"hostname": "a"},],\r\n"b": 1 "c": 2}', 4],
+    ['a missing brace', '{\n"servers": [\n]', 3],
+    ["a comment in CloudHSM CLI's config", '{\n// Ours\n"clusters": []}', 2],
+  ])('the error for %s names its line', async (_, text, line) => {
+    const out = home.path('merged.cfg')
+    await writeFile(out, text)
+    expect((await errorOf(writeConfig(family(), { out }))).message).toContain(`in line ${line},`)
+  })
+
   test("a clone gets the CA file of --base while the source's Region is skipped", async () => {
     const calledRegions = serveFixture()
     const base = home.path('base.cfg')

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core'
 import { ClustersCommand, clusterFlags } from '../../cli/clusters-command.js'
-import { familyArg, outFlag, settingsFlags, skipFlag } from '../../cli/flags.js'
+import { clustersFamilyArg, outFlag, settingsFlags, skipFlag } from '../../cli/flags.js'
 import { renderConfig } from '../../cli/views/config.js'
 import { writeConfig } from '../../config-generation/write-config.js'
 import { EXIT } from '../../core/errors/errors.js'
@@ -17,7 +17,7 @@ export default class ConfigGenerate extends ClustersCommand {
     'lockstep config generate payments --out merged.cfg --check',
     'lockstep config generate --cluster us-east-1/cluster-aaaaaaaaaaa',
   ]
-  static override args = { family: familyArg }
+  static override args = { family: clustersFamilyArg }
   static override flags = {
     ...settingsFlags,
     ...clusterFlags,

@@ -1,5 +1,5 @@
 import { clusterFlags } from '../../cli/clusters-command.js'
-import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../cli/flags.js'
+import { clustersFamilyArg, settingsFlags, skipFlag, transcriptFlag } from '../../cli/flags.js'
 import { UsersCommand } from '../../cli/users-command.js'
 import { renderUsers } from '../../cli/views/users.js'
 import { EXIT } from '../../core/errors/errors.js'
@@ -14,7 +14,7 @@ export default class UsersList extends UsersCommand {
     'lockstep users list payments',
     'lockstep users list --cluster us-east-1/cluster-aaaaaaaaaaa',
   ]
-  static override args = { family: familyArg }
+  static override args = { family: clustersFamilyArg }
   static override flags = {
     ...settingsFlags,
     ...clusterFlags,

@@ -1,5 +1,5 @@
 import { clusterFlags } from '../../cli/clusters-command.js'
-import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../cli/flags.js'
+import { clustersFamilyArg, settingsFlags, skipFlag, transcriptFlag } from '../../cli/flags.js'
 import { passwordFlag, UsersCommand, userFlag } from '../../cli/users-command.js'
 import { renderVerification } from '../../cli/views/users.js'
 import { EXIT } from '../../core/errors/errors.js'
@@ -15,7 +15,7 @@ export default class UsersVerify extends UsersCommand {
     'lockstep users verify --user app_crypto',
     'lockstep users verify payments --user CO:admin --password file:admin-password',
   ]
-  static override args = { family: familyArg }
+  static override args = { family: clustersFamilyArg }
   static override flags = {
     user: userFlag({ summary: 'Log in as this user; CO:NAME for an admin', required: true }),
     password: passwordFlag(),

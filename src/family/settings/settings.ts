@@ -1,4 +1,5 @@
-import type { AwsScope, Identity } from '../../aws/aws.js'
+import { isDeepStrictEqual } from 'node:util'
+import { type AwsScope, type Identity, scopeKey } from '../../aws/aws.js'
 import type { ClusterId, RegionName } from '../../core/ids.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import type { GlobalFlags } from '../../core/steps/global-flags.js'
@@ -209,6 +210,18 @@ export function asksForPassphrase({
 export function haveCommonCluster(first: FamilySettings, second: FamilySettings): boolean {
   const ids = first.members.map(({ clusterId }) => clusterId)
   return second.members.some(({ clusterId }) => ids.includes(clusterId))
+}
+
+/**
+ * Tells whether two families have the same clusters, sign in to each of them alike, and have the same
+ * `utility-path` and `client-config`.
+ */
+export function haveSameAccess(first: FamilySettings, second: FamilySettings): boolean {
+  function accessOf({ members, utilityPath, clientConfig }: FamilySettings): unknown {
+    const signIns = members.map((member) => [member.clusterId, scopeKey(member)] as const)
+    return [new Map(signIns), utilityPath, clientConfig]
+  }
+  return isDeepStrictEqual(accessOf(first), accessOf(second))
 }
 
 /** Returns the cold Region to start, if a family has no running cluster outside the lost Region. */

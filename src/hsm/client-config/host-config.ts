@@ -6,7 +6,7 @@ import { type HsmEndpoint, hasAddress } from '../../core/model/cluster.js'
 import type { UtilityName } from '../../core/model/utility.js'
 import { readText } from '../../core/os/files.js'
 import { parseJson } from '../../core/text/json.js'
-import { parseJsonc } from '../../core/text/jsonc.js'
+import { lineOfSyntaxError, parseJsonc } from '../../core/text/jsonc.js'
 import { cliConfigSchema, cliEntries } from './cloudhsm-cli.js'
 import { cmuConfigSchema, cmuEntries, numberedServers } from './cmu.js'
 import type { ConfigEntry } from './entries.js'
@@ -113,10 +113,11 @@ function parseContent(path: string, text: string): ClientConfig {
   const issue = SCHEMAS[utility].safeParse(document).error?.issues[0]
   // Return the original document, because zod's copy would have its keys in another order.
   if (issue === undefined) return { utility, document } as ClientConfig
-  const reason =
-    issue.path.length === 0
-      ? "It isn't a JSON object."
-      : `${toDotPath(issue.path)}: ${issue.message}`
+  const line = lineOfSyntaxError(text, utility !== 'cmu')
+  const notJson = line
+    ? `Its JSON has a mistake in line ${line}, or just before it.`
+    : "It isn't a JSON object."
+  const reason = issue.path.length === 0 ? notJson : `${toDotPath(issue.path)}: ${issue.message}`
   throw new LockstepError(
     'CLIENT_CONFIG_UNUSABLE',
     new Message(`${path} isn't a valid client config`, reason),

@@ -1,0 +1,132 @@
+// The commands that need no lockstep.yaml never change, or leave out, a clone by mistake.
+
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals'
+import { expectScreen } from '../assertions/screens.js'
+import { runOnFleet } from '../harness/in-process-command.js'
+import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { type RunningFleet, simulate } from '../harness/simulator.js'
+import { A, B, C, EU, US } from '../world/layout.js'
+
+const ENV = { AWS_MAX_ATTEMPTS: '1', LC_ALL: 'C.UTF-8', NEW: 'TEST-new-1', ADMIN: 'TEST-officer-1' }
+const SET_PASSWORD =
+  'users:set-password --user app --password env:NEW --admin-password env:ADMIN --yes'
+const UPDATE = 'config:generate --out merged.cfg'
+/** The third clone's Region, whose name is a typo away from the source's. */
+const OHIO = 'us-east-2'
+/** Regions without a clone. The first is a typo away from `EU`. */
+const [LONDON, TOKYO] = ['eu-west-2', 'ap-northeast-1']
+
+let fleet: RunningFleet
+beforeEach(async () => {
+  const users = [
+    { type: 'CO', name: 'admin', password: ENV.ADMIN },
+    { type: 'CU', name: 'app', password: 'TEST-old-1' },
+  ]
+  const clusters = [
+    { clusterId: A, region: US },
+    { clusterId: B, region: EU, clonedFrom: A },
+    { clusterId: C, region: OHIO, clonedFrom: A },
+  ].map((cluster) => ({ ...cluster, hsmType: 'hsm1.medium', hsms: 2 }))
+  // The simulator can deny only a Region that has a cluster.
+  const unrelated = [LONDON, TOKYO].map((region) => ({
+    name: region,
+    users,
+    clusters: [{ region, hsms: 1 }],
+  }))
+  fleet = await simulate({ version: 1, families: [{ name: 'all', users, clusters }, ...unrelated] })
+})
+afterEach(() => fleet.stop())
+afterAll(runUtilitiesInProcess())
+
+describe('--skip in a change', () => {
+  test.each([
+    ['has no clone', [], `--skip ${LONDON}`],
+    ["doesn't exist", [], '--skip eu-wset-1'],
+    ['is denied like other unused Regions', [LONDON, TOKYO], `--skip ${LONDON}`],
+    ['has none of the named clusters', [], `--cluster ${A} --cluster ${B} --skip ${LONDON}`],
+  ])('is refused for a Region that %s', async (_, denied, flags) => {
+    await deny(...denied)
+    const { exitCode, stderr } = await run(`${SET_PASSWORD} ${flags}`)
+    expect(exitCode).toBe(2)
+    expect(stderr).toContain("can't skip eu-w")
+    expect(await changedRegions()).toEqual([])
+  })
+
+  test.each([
+    ['healthy', OHIO, async () => undefined],
+    ['denied', OHIO, () => deny(OHIO)],
+    ['throttled', OHIO, () => fleet.fault('throttle', '--region', OHIO)],
+    ['unreachable', OHIO, () => fleet.fault('aws-reset', '--region', OHIO)],
+    ['the denied source of the others', US, () => deny(US, TOKYO)],
+  ])('spares a Region that is %s', async (_, region, prepare) => {
+    await prepare()
+    expect((await run(`${SET_PASSWORD} --skip ${region}`)).exitCode).toBe(6)
+    expect(await changedRegions()).toEqual([EU, US, OHIO].filter((name) => name !== region))
+  })
+})
+
+describe('a denied Region', () => {
+  test('stops a change if a clone came from there', async () => {
+    await deny(US)
+    const { exitCode, stderr } = await run(SET_PASSWORD)
+    expect(exitCode).toBe(3)
+    expect(stderr).toContain(`the search for clones failed in ${US}`)
+    expect(await changedRegions()).toEqual([])
+  })
+
+  test("doesn't stop a change if it's unused", async () => {
+    await deny(LONDON, TOKYO)
+    expect((await run(SET_PASSWORD)).exitCode).toBe(0)
+    expect(await changedRegions()).toEqual([EU, US, OHIO])
+  })
+})
+
+describe("an update of CMU's config", () => {
+  beforeEach(() => run(UPDATE))
+
+  test('keeps the running HSMs of a Region that the search has missed', async () => {
+    const before = await readConfig()
+    await deny(EU)
+    const { exitCode, stderr } = await run(UPDATE)
+    expect(exitCode).toBe(3)
+    expect(await readConfig()).toBe(before)
+    // The simulator chooses its addresses at random.
+    expectScreen('config-missed-servers.txt', stderr.replaceAll(/127[\d.]+\d/g, 'ADDRESS'))
+  })
+
+  test.each([
+    `--skip ${EU}`,
+    `--cluster ${US}/${A} --cluster ${OHIO}/${C}`,
+  ])('removes running HSMs with %s', async (flags) => {
+    expect((await run(`${UPDATE} ${flags}`)).exitCode).toBe(0)
+    expect(JSON.parse(await readConfig()).servers).toHaveLength(4)
+  })
+
+  test("removes unlisted HSMs that don't accept connections", async () => {
+    await deny(EU)
+    await fleet.fault('unreachable', '--region', EU)
+    expect((await run(UPDATE)).exitCode).toBe(0)
+    expect(JSON.parse(await readConfig()).servers).toHaveLength(4)
+  })
+})
+
+function run(line: string): ReturnType<typeof runOnFleet> {
+  return runOnFleet({ cwd: fleet.dir, env: { ...fleet.env, ...ENV } }, line)
+}
+
+async function deny(...regions: string[]): Promise<void> {
+  for (const region of regions) await fleet.fault('region-denied', '--region', region)
+}
+
+function readConfig(): Promise<string> {
+  return readFile(join(fleet.dir, 'merged.cfg'), 'utf8')
+}
+
+async function changedRegions(): Promise<string[]> {
+  const { hsms } = await fleet.check('CU:app', ENV.NEW)
+  return Object.entries({ [EU]: B, [US]: A, [OHIO]: C })
+    .filter(([, id]) => hsms.some(({ clusterId, match }) => match && clusterId === id))
+    .map(([region]) => region)
+}
