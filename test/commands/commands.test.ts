@@ -58,7 +58,8 @@ describe('a change', () => {
   })
 
   test('a no-break space in a hook blocks a rotation, but not a failover', async () => {
-    const file = await settingsWith('after-change: echo\u00a0started')
+    await run('rotate:start payments -y')
+    const file = await settingsWith('after-change: true || echo\u00a0failed')
     expect((await run('rotate:start payments -y --file', file)).exitCode).toBe(2)
     await fleet.fault(
       'set-password',
@@ -69,9 +70,9 @@ describe('a change', () => {
       '--password',
       'command:echo TEST-other-1',
     )
-    expect(await hsmsWith('TEST-old-1')).toBe(2)
-    await run('dr:failover payments --lost us-east-1 -y --file', file)
-    expect(await hsmsWith('TEST-old-1')).toBe(4)
+    expect(await hsmsWith('TEST-other-1')).toBe(2)
+    expect((await run('dr:failover payments --lost us-east-1 -y --file', file)).exitCode).toBe(0)
+    expect(await hsmsWith('TEST-other-1')).toBe(0)
   })
 
   test("doctor finds that a hook's command is missing", async () => {
