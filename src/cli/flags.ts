@@ -29,7 +29,7 @@ export const familyArg = Args.string({
 
 /** The argument of the commands that take one family, but need nothing of it except its clusters. */
 export const clustersFamilyArg = Args.string({
-  description: 'A family of lockstep.yaml; not needed if all reach the same clusters alike',
+  description: 'A family of lockstep.yaml; not needed if all have the same clusters and access',
   ignoreStdin: true,
 })
 

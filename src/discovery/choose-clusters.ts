@@ -175,13 +175,15 @@ function findClones(selector: ClusterSelector, discovery: Discovery, named?: Clu
     ? failures
     : unexpectedFailures(failures, usedRegions)
   if (fatalFailures[0] === undefined) return clones
+  const missesOrigin = fatalFailures.some(({ region }) => usedRegions.includes(region))
+  const others = missesOrigin ? 'not the original cluster' : 'there may be other clones'
   throw new LockstepError(
     fatalFailures[0].error.code,
     new Message(
       `the search for clones failed in ${shortenList(regionsOf(fatalFailures))}`,
-      `It found ${formatList(clones.map(formatCluster))}, but there may be other clones.`,
+      `It found ${formatList(clones.map(formatCluster))}, but ${others}.`,
     ),
-    stepAfterFailedSearch(selector, clones, fatalFailures),
+    stepAfterFailedSearch(selector, clones, fatalFailures, missesOrigin),
   )
 }
 
@@ -209,17 +211,19 @@ function unexpectedFailures(
 /**
  * Returns the step that gets past a failed search. It prefers `--skip`, with which a password change
  * or a new config reminds the person of the Regions that it has left out.
+ * @param missesOrigin whether a clone came from one of the failed Regions
  */
 function stepAfterFailedSearch(
   { io, refs }: ClusterSelector,
   clones: readonly Cluster[],
   failures: readonly RegionFailure[],
+  missesOrigin: boolean,
 ): Step | null {
   const skip = regionsOf(failures)
   const isTemporary =
     skip.length <= MAX_REGIONS_DOWN && failures.every(({ error }) => isTransient(error))
   const retry = isTemporary ? 'Try again later.' : 'Fix the cause of the warning, and try again.'
-  if (isTemporary && !clones.some(({ region }) => skip.includes(region))) {
+  if ((isTemporary || missesOrigin) && !clones.some(({ region }) => skip.includes(region))) {
     const purpose = `${retry} If you can't wait, leave out any clone in ${formatList(skip)}`
     const skipStep = rerunStep(io, purpose, { skip })
     if (skipStep) return skipStep
@@ -229,11 +233,9 @@ function stepAfterFailedSearch(
     clones.map(({ clusterId, region }) => ({ ...refs[0], clusterId, region })),
   )
   const choice = clones.length > 1 ? 'name the clusters' : 'name the cluster twice'
-  const step = rerunStep(
-    io,
-    `${retry} If there is no other clone, ${choice}, which turns the search off`,
-    { cluster },
-  )
+  const condition = missesOrigin ? 'Only if the original is deleted' : 'If there is no other clone'
+  const purpose = `${retry} ${condition}, ${choice}, which turns the search off`
+  const step = rerunStep(io, purpose, { cluster })
   // These replace the run's own `--cluster`, to which `rerunStep` would only add them.
   return step && { ...step, command: rerunCommand(io)?.withFlags({ cluster }) }
 }

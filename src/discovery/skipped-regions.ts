@@ -4,7 +4,7 @@ import { mayBeDisabledRegion } from '../aws/errors.js'
 import { CLOUDHSM_REGIONS } from '../aws/regions.js'
 import { LockstepError } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
-import type { Cluster, ClusterRef } from '../core/model/cluster.js'
+import { type Cluster, type ClusterRef, formatCluster } from '../core/model/cluster.js'
 import { formatList } from '../core/text/format.js'
 import { type Discovery, searchProfiles } from './discover.js'
 
@@ -47,21 +47,26 @@ export async function requireClonesToSkip(
     ...group.clusters.map(({ region }) => region),
     ...unseenOrigins.map(({ originRegion }) => originRegion),
   ]
-  // Naming several clusters turns the search off, which then can't have met such a policy.
-  const mayDenyUnusedRegions =
-    refs.length > 1 || discovery.failures.some(({ error }) => error.code === 'AWS_DENIED')
-  const remedy = `Correct --skip. Without it, lockstep changes only ${formatList(toChange)}.`
+  const deniesOtherRegions = discovery.failures.some(({ error }) => error.code === 'AWS_DENIED')
 
   for (const region of toCheck.filter((name) => !regionsWithClones.includes(name))) {
     const error = failures.find((failure) => failure.region === region)?.error
     if (!error || mayBeDisabledRegion(error.cause) || !CLOUDHSM_REGIONS.includes(region))
-      throw new LockstepError('USAGE', `can't skip ${region}, which has no clone`, remedy)
+      throw new LockstepError(
+        'USAGE',
+        `can't skip ${region}, in which lockstep finds no clone`,
+        `Correct --skip. The clones that it has found are in ${formatList(toChange)}.`,
+      )
     // If a policy denies the unused Regions, only the name can show a typo. Nobody means to skip
     // the only Region that is left.
     const meant = toChange.find((name) => distance(name, region) <= MAX_TYPOS)
-    if (error.code === 'AWS_DENIED' && mayDenyUnusedRegions && meant && toChange.length > 1) {
-      const headline = `can't skip ${region}, which is denied, and may be a typo for ${meant}`
-      throw new LockstepError('USAGE', headline, remedy)
+    if (error.code === 'AWS_DENIED' && deniesOtherRegions && meant && toChange.length > 1) {
+      const clusterFlags = clones.map((clone) => `--cluster ${formatCluster(clone)}`).join(' ')
+      throw new LockstepError(
+        'USAGE',
+        `can't skip ${region}, which is denied, and may be a typo for ${meant}`,
+        `Correct --skip. If it's right, keep it, and name the clusters to change: ${clusterFlags}`,
+      )
     }
   }
 }

@@ -67,13 +67,24 @@ describe('--skip in a change', () => {
   })
 })
 
+test('a --skip that may be a typo is accepted once the other clusters are named', async () => {
+  await deny(OHIO, TOKYO)
+  const line = `${SET_PASSWORD} --skip ${OHIO}`
+  const clusterFlags = /--cluster .*/.exec((await run(line)).stderr)?.[0]
+  expect((await run(`${line} ${clusterFlags}`)).exitCode).toBe(6)
+  expect(await changedRegions()).toEqual([EU, US])
+})
+
 describe('a denied Region', () => {
   test('stops a change if a clone came from there', async () => {
     await deny(US)
     const { exitCode, stderr } = await run(SET_PASSWORD)
     expect(exitCode).toBe(3)
-    expect(stderr).toContain(`the search for clones failed in ${US}`)
     expect(await changedRegions()).toEqual([])
+    expectScreen('search-missed-origin.txt', stderr)
+    expect((await run(`init main --user app --yes --cluster ${EU}/${B}`)).stderr).toContain(
+      'Only if the original is deleted',
+    )
   })
 
   test("doesn't stop a change if it's unused", async () => {

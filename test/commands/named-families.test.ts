@@ -4,6 +4,7 @@ import { afterAll, expect, test } from '@jest/globals'
 import { pageText } from '../assertions/screens.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { fleetFixture, simulate } from '../harness/simulator.js'
 import { A, B, EU, US } from '../world/layout.js'
 import { simulateSharedClusters } from './shared-clusters.js'
 
@@ -60,4 +61,16 @@ test.each([
     expect((await runOnFleet(host, line)).exitCode).toBe(need === 'needs a name' ? 2 : 0)
   const change = await runOnFleet(host, 'users:set-password --user p3 --password env:OLD --yes')
   expect(change.stderr).toContain('has several families')
+})
+
+test('a command needs a name if the families use different utilities', async () => {
+  await using fleet = await simulate(fleetFixture('first-rotation.yaml'))
+  const families = {
+    p1: { users: ['p1'], state: 'secretsmanager:p1' },
+    p2: { users: ['p2'], state: 'secretsmanager:p2', utility: 'cloudhsm-cli' },
+  }
+  const settings = { defaults: { source: `${US}/${A}` }, families }
+  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify(settings))
+  const { stderr } = await runOnFleet({ cwd: fleet.dir, env: fleet.env }, 'config:generate')
+  expect(stderr).toContain('has several families')
 })
