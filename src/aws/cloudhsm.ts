@@ -127,7 +127,10 @@ function toCluster(awsCluster: AwsCluster, scope: AwsScope): Cluster {
     ...(awsCluster.SecurityGroup && { securityGroup: sanitizeAwsName(awsCluster.SecurityGroup) }),
     ...(/^[a-z][\w-]{0,63}$/i.test(name) && { nameTag: name }),
     hsms: hsms.filter((hsm) => !isDeleted(hsm)),
-    ...(leavingHsms.length > 0 && { leavingHsmIds: leavingHsms.map(({ hsmId }) => hsmId) }),
+    ...(leavingHsms.length > 0 && {
+      leavingHsmIds: leavingHsms.map(({ hsmId }) => hsmId),
+      leavingAddresses: leavingHsms.flatMap(({ eniIp }) => eniIp ?? []),
+    }),
   }
 }
 

@@ -19,15 +19,17 @@ export async function requireNoMissedServer(
 ): Promise<void> {
   if (newConfig.utility !== 'cmu') return
   const hsms = listed.flatMap((cluster) => cluster.hsms)
-  const kept = numberedServers(newConfig.document)
+  const explained = [
+    ...numberedServers(newConfig.document),
+    ...listed.flatMap(({ leavingAddresses = [] }) => leavingAddresses),
+  ]
   const unlisted = [...new Set(oldConfig.servers)].filter(
     (name) =>
-      isHostname(name) && !kept.includes(name) && !hsms.some((hsm) => hasAddress(hsm, name)),
+      isHostname(name) && !explained.includes(name) && !hsms.some((hsm) => hasAddress(hsm, name)),
   )
   const faults = await Promise.all(unlisted.map((name) => tryConnection(name, HSM_PORTS.cmu)))
   const running = unlisted.filter((_, index) => faults[index] === null)
-  // An HSM that is being deleted may answer for a few more minutes.
-  if (running.length <= listed.flatMap(({ leavingHsmIds = [] }) => leavingHsmIds).length) return
+  if (running.length === 0) return
   throw new LockstepError(
     'CLUSTER_NOT_FOUND',
     new Message(

@@ -9,6 +9,7 @@ import { describeSingleHsm } from '../core/model/cluster-health.js'
 import { Skip } from '../core/model/skip.js'
 import type { UtilityName } from '../core/model/utility.js'
 import {
+  decodeFile,
   fileError,
   readBytes,
   readText,
@@ -41,7 +42,7 @@ const COMMENTS_DROPPED =
   "The new config doesn't keep the old one's comments. Copy any that you still need."
 
 const WRONG_ENCODING =
-  "The old config has a byte order mark or is in UTF-16, so AWS's utility may refuse it."
+  "The old config has a byte order mark or is in UTF-16, which AWS's utility may refuse. The new one is plain UTF-8."
 
 /** The flags of `config generate`. */
 export interface ConfigRequest {
@@ -88,14 +89,13 @@ export async function writeConfig(
 ): Promise<ConfigResult> {
   const { out, base, check } = request
   if (out !== undefined) requireNoLibraryConfig(out)
-  const oldText = out !== undefined && existsSync(out) ? await readText(out) : ''
+  const { oldText, savedText } = await readOldFile(out)
   const existingConfig = out !== undefined && oldText !== '' ? parseHostConfig(out, oldText) : null
   const baseText = base ? await readText(base) : oldText
   const configToUpdate = base ? parseHostConfig(base, baseText) : existingConfig
   const generated = await generateForRequest(selection, request, existingConfig, configToUpdate)
   const hasSameContent = isDeepStrictEqual(existingConfig?.content, generated.config)
   const dropsComments = !hasSameContent && [oldText, baseText].some(hasComments)
-  const savedText = await textAsSaved(existingConfig, oldText)
   const result = {
     ...generated,
     warnings: [
@@ -124,12 +124,14 @@ export async function writeConfig(
 }
 
 /**
- * Returns a config's text with a byte order mark, unless its file is plain UTF-8. `readText` hides
- * that mark and UTF-16, but CMU 3.4.4 refuses them.
+ * Reads the file to replace, which may be missing. `savedText` begins with a byte order mark unless the
+ * file is plain UTF-8, since CMU 3.4.4 refuses that mark and UTF-16.
  */
-async function textAsSaved(config: HostConfig | null, text: string): Promise<string> {
-  const isPlain = config === null || Buffer.from(text).equals(await readBytes(config.path))
-  return isPlain ? text : `\ufeff${text}`
+async function readOldFile(path?: string): Promise<Record<'oldText' | 'savedText', string>> {
+  if (path === undefined || !existsSync(path)) return { oldText: '', savedText: '' }
+  const bytes = await readBytes(path)
+  const oldText = decodeFile(bytes, path)
+  return { oldText, savedText: bytes.equals(Buffer.from(oldText)) ? oldText : `\ufeff${oldText}` }
 }
 
 /** Formats a config with the indentation of an older text. */

@@ -115,6 +115,16 @@ describe("an update of CMU's config", () => {
     expect(JSON.parse(await readConfig()).servers).toHaveLength(4)
   })
 
+  test('removes an HSM that AWS is deleting, which excuses no other', async () => {
+    const [hsm] = (await fleet.state()).hsms
+    await fleet.fault('degraded', '--hsm', `${hsm?.hsmId}`, '--state', 'DELETE_IN_PROGRESS')
+    await deny(EU)
+    expect((await run(UPDATE)).stderr).toMatch(/would lack [\d.]+ and [\d.]+\n/)
+    await fleet.fault('region-denied', '--off')
+    expect((await run(UPDATE)).exitCode).toBe(0)
+    expect(JSON.parse(await readConfig()).servers).toHaveLength(5)
+  })
+
   test("removes unlisted HSMs that don't accept connections", async () => {
     await deny(EU)
     await fleet.fault('unreachable', '--region', EU)

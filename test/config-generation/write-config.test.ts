@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals'
 import nock from 'nock'
@@ -136,6 +137,18 @@ describe('config generate', () => {
     await writeConfig(family(), { out })
     expect(await readFile(out, 'utf8')).toBe(text)
     expect(await writeConfig(family(), { out })).toMatchObject({ diff: '', warnings: [] })
+  })
+
+  test('--check can read the file from a pipe', async () => {
+    serveFixture()
+    const out = home.path('pipe')
+    const { config } = await writeConfig(family(), {})
+    execFileSync('/usr/bin/env', ['mkfifo', out])
+    const [result] = await Promise.all([
+      writeConfig(family(), { out, check: true }),
+      writeFile(out, JSON.stringify(config.document)),
+    ])
+    expect(result.diff).toBe('')
   })
 
   test.each([

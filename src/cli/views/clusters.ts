@@ -49,7 +49,9 @@ export function renderClusters(
 export function clustersJson(discovery: Discovery): object {
   return {
     ...discovery,
-    clusters: discovery.clusters.map(({ certificate, createdAt, ...cluster }) => cluster),
+    clusters: discovery.clusters.map(
+      ({ certificate, createdAt, leavingAddresses, ...cluster }) => cluster,
+    ),
     groups: discovery.groups.map(({ clusters, evidence }) => ({
       clusterIds: clusters.map(({ clusterId }) => clusterId),
       evidence,

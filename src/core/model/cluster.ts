@@ -66,6 +66,8 @@ export interface Cluster {
    * The HSMs that AWS is deleting. lockstep doesn't use them, but CloudHSM CLI may still find them.
    */
   readonly leavingHsmIds?: readonly HsmId[]
+  /** The addresses of those HSMs, which may answer for a few more minutes. */
+  readonly leavingAddresses?: readonly string[]
 }
 
 /**
