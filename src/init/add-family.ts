@@ -31,7 +31,7 @@ export interface AddedFamily {
   readonly path: string
   readonly isNewFile: boolean
   readonly name: string
-  /** The family's clusters. The source comes first, and those without HSMs last. */
+  /** The clusters that were found. The source comes first, and those without HSMs last. */
   readonly clusters: readonly Cluster[]
 }
 
@@ -73,8 +73,10 @@ export async function addFamily(
   await check?.(settings)
   throwIfInterrupted(search.io.signal)
   await writeFileAtomically(path, text, isNewFile ? { mode: 0o644, exclusive: true } : {})
-  warnOfNarrowSearch(search, path, isNewFile)
-  return { path, isNewFile, name, clusters: [...chosen.clusters, ...chosen.cold] }
+  const clusters = [...chosen.clusters, ...chosen.cold]
+  // Otherwise `defaults` has supplied the clones that the search has left out.
+  if (settings.members.length === clusters.length) warnOfNarrowSearch(search, path, isNewFile)
+  return { path, isNewFile, name, clusters }
 }
 
 /**

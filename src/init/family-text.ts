@@ -40,10 +40,20 @@ interface FoundClones extends ChosenClusters {
 
 type Defaults = SettingsFile['defaults']
 
-/** A cluster or a cold Region in `defaults`, with the keys that it has for itself. */
-type DefaultEntry = Readonly<Partial<Record<'cluster' | 'region' | 'profile' | 'secret', unknown>>>
+/** A cluster or a cold Region as lockstep.yaml has it, with the keys that it has for itself. */
+type Entry = Readonly<Partial<Record<'cluster' | 'region' | 'profile' | 'secret', unknown>>>
 
-/** Returns the text of lockstep.yaml with one more family, which repeats nothing of `defaults`. */
+/** A family's clusters, and the profile that they all share. */
+interface ClusterEntries {
+  readonly source: Entry
+  readonly destinations: readonly Entry[]
+  readonly cold: readonly Entry[]
+  readonly profile: string | null
+}
+
+const CLUSTER_KEYS = ['source', 'destinations', 'cold']
+
+/** Returns the text of lockstep.yaml with one more family, which inherits what it can of `defaults`. */
 export function withFamily(
   text: string,
   defaults: Defaults,
@@ -54,69 +64,82 @@ export function withFamily(
   return appendFamily(text, [`${toYaml(family.name)}:`, ...keys.map((line) => `  ${line}`)])
 }
 
-/**
- * Returns the YAML lines for `source`, `destinations`, `cold` and `profile`, unless the family can
- * inherit them. A cluster keeps the keys that `defaults` gives it, such as its own `secret`.
- */
+/** Returns the YAML lines for `source`, `destinations`, `cold` and `profile`, unless they're inherited. */
 function formatClusters(found: FoundClones, defaults: Defaults): string[] {
-  const [source, ...destinations] = found.clusters
-  const all = [...found.clusters, ...found.cold]
-  const isOneProfile = all.every(({ profile }) => profile === source.profile)
-  const profileLines =
-    isOneProfile && source.profile !== null ? [`profile: ${toYaml(source.profile)}`] : []
-  const defaultEntries = entriesOf(defaults, 'source', 'destinations', 'cold')
-
-  function entryFor(cluster: Cluster): DefaultEntry {
-    const name = formatCluster(cluster)
-    const { secret, ...keys } = defaultEntries.find((entry) => entry.cluster === name) ?? {}
-    return {
-      cluster: name,
-      ...keys,
-      // A secret whose name has no placeholder belongs to an earlier family.
-      ...(String(secret).includes('{') && { secret }),
-      ...(!isOneProfile && cluster.profile !== null && { profile: cluster.profile }),
-    }
-  }
-
-  const isInDefaults = (cluster: Cluster): boolean =>
-    defaultEntries.some((entry) => isDeepStrictEqual(entry, entryFor(cluster)))
-  if (all.every(isInDefaults) && fitsFlags(defaults, found)) return profileLines
-
-  const backupRegions = defaultEntries.filter(
-    (entry) => entry.region && all.every(({ region }) => region !== entry.region),
+  const { source, destinations, cold, profile } = chooseEntries(found, defaults)
+  const profileLines = profile === null ? [] : [`profile: ${toYaml(profile)}`]
+  const defaultEntries = entriesOf(defaults, ...CLUSTER_KEYS)
+  const hasOwnSource = found.search.refs.length > 0 && source.cluster !== defaultEntries[0]?.cluster
+  const isSame = isDeepStrictEqual(
+    new Set([source, ...destinations, ...cold]),
+    new Set(defaultEntries),
   )
+  if (isSame && 'source' in defaults && !hasOwnSource) return profileLines
 
-  function formatList(key: string, entries: readonly DefaultEntry[], comment: string): string[] {
-    // Without an empty list of its own, the family would inherit clusters that it wasn't meant to have.
+  function formatList(key: string, entries: readonly Entry[], comment: string): string[] {
     if (isDeepStrictEqual(entries, entriesOf(defaults, key))) return []
+    // Without an empty list of its own, the family would inherit clusters that it wasn't meant to have.
     const items = entries.map((entry) => `  - ${formatEntry(entry)}`)
     return [withComment(items.length > 0 ? `${key}:` : `${key}: []`, comment), ...items]
   }
 
-  const cold = [...found.cold.map(entryFor), ...backupRegions]
   return [
-    withComment(`source: ${formatEntry(entryFor(source))}`, 'the cluster that changes first'),
-    ...formatList('destinations', destinations.map(entryFor), 'its clones'),
+    withComment(`source: ${formatEntry(source)}`, 'the cluster that changes first'),
+    ...formatList('destinations', destinations, 'its clones'),
     ...formatList('cold', cold, 'clones that usually have no HSMs'),
     ...profileLines,
   ]
 }
 
 /**
- * Tells whether the clusters of `defaults` are what the flags ask for. Unless those have narrowed the
- * search, `defaults` may have more clusters than were found, such as those of another account.
+ * Merges the clones that were found with `defaults`. A cluster keeps the keys that it has there, such
+ * as its own `secret`. If `defaults` has one of the clones, its other clusters are kept too, since they
+ * may be in another account. Only naming several clusters leaves those out.
  */
-function fitsFlags(defaults: Defaults, { clusters, cold, search }: FoundClones): boolean {
-  const [source] = entriesOf(defaults, 'source')
-  if (source === undefined) return false
-  if (search.refs.length > 0 && source.cluster !== formatCluster(clusters[0])) return false
-  const clones = entriesOf(defaults, 'destinations', 'cold').filter(({ cluster }) => cluster)
-  const isNarrow = search.refs.length > 1 || search.regions !== undefined
-  return !isNarrow || 1 + clones.length === clusters.length + cold.length
+function chooseEntries(
+  { clusters, cold, search }: FoundClones,
+  defaults: Defaults,
+): ClusterEntries {
+  const [source, ...destinations] = clusters
+  const all = [...clusters, ...cold]
+  const isOneProfile = all.every(({ profile }) => profile === source.profile)
+  const isFound = (entry: Entry): boolean =>
+    all.some((one) => entry.cluster === formatCluster(one) || entry.region === one.region)
+  const known = entriesOf(defaults, ...CLUSTER_KEYS).filter(
+    (entry) => entry.cluster && isFound(entry),
+  )
+  const keepsOthers = known.length > 0 && search.refs.length < 2
+
+  function entryFor(cluster: Cluster): Entry {
+    const name = formatCluster(cluster)
+    return withoutFixedSecret({
+      cluster: name,
+      ...known.find((entry) => entry.cluster === name),
+      ...(!isOneProfile && cluster.profile !== null && { profile: cluster.profile }),
+    })
+  }
+
+  function othersIn(...keys: string[]): Entry[] {
+    return entriesOf(defaults, ...keys)
+      .filter((entry) => (keepsOthers || entry.region) && !isFound(entry))
+      .map(withoutFixedSecret)
+  }
+
+  return {
+    source: entryFor(source),
+    destinations: [...destinations.map(entryFor), ...othersIn('source', 'destinations')],
+    cold: [...cold.map(entryFor), ...othersIn('cold')],
+    profile: isOneProfile ? source.profile : null,
+  }
+}
+
+/** Drops a secret whose name has no placeholder, which therefore belongs to an earlier family. */
+function withoutFixedSecret({ secret, ...keys }: Entry): Entry {
+  return String(secret).includes('{') ? { ...keys, secret } : keys
 }
 
 /** Returns the entries of these keys of `defaults`, all in their long form. */
-function entriesOf(defaults: Defaults, ...keys: string[]): DefaultEntry[] {
+function entriesOf(defaults: Defaults, ...keys: string[]): Entry[] {
   return keys
     .flatMap((key) => defaults[key] ?? [])
     .map((entry) => {
@@ -126,7 +149,7 @@ function entriesOf(defaults: Defaults, ...keys: string[]): DefaultEntry[] {
 }
 
 /** Formats an entry, in its short form if it has no keys of its own. */
-function formatEntry(entry: DefaultEntry): string {
+function formatEntry(entry: Entry): string {
   const values = Object.values(entry)
   return toYaml(values.length === 1 ? values[0] : entry)
 }

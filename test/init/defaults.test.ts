@@ -6,10 +6,12 @@ import nock from 'nock'
 import { parse, stringify } from 'yaml'
 import { openAws } from '../../src/aws/open-aws.js'
 import { parseClusterRef } from '../../src/core/model/cluster.js'
+import type { ClusterSelector } from '../../src/discovery/choose-clusters.js'
 import { addFamily } from '../../src/init/add-family.js'
 import { useAwsEnvironment } from '../aws/stand-ins.js'
 import { serveFixture } from '../discovery/fixture-regions.js'
 import { RecordingIo } from '../harness/io.js'
+import { US } from '../world/layout.js'
 
 const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
 /** A cluster that no search finds. */
@@ -55,20 +57,39 @@ test.each([
     [],
     { source: A, destinations: [{ cluster: B, admin: 'officer' }] },
   ],
+  [
+    "an earlier family's secret, and a clone in another account",
+    { source: A, destinations: [{ cluster: B, secret: 'eu/old' }, ELSEWHERE] },
+    [],
+    { source: A, destinations: [B, ELSEWHERE] },
+  ],
+  ['unrelated clusters', { source: ELSEWHERE }, [], { source: A, destinations: [B] }],
 ])('a new family with %s lists its clusters, which keep their own keys', async (_, defaults, refs, keys) => {
   expect(await clusterKeysAfterInit(defaults, refs)).toEqual(keys)
 })
 
+test("--region doesn't take the clones of defaults away, and needs no warning then", async () => {
+  const search = { io: new RecordingIo(), regions: [US] }
+  expect(await clusterKeysAfterInit({ source: A, destinations: [B] }, [], search)).toEqual({})
+  expect(search.io.warnings).toEqual([])
+})
+
 /** Adds a family, and returns the keys that were written for its clusters. */
-async function clusterKeysAfterInit(clusterKeys: object, clusters: string[]): Promise<object> {
+async function clusterKeysAfterInit(
+  clusterKeys: object,
+  clusters: string[],
+  search: Pick<ClusterSelector, 'io' | 'regions'> = { io: new RecordingIo() },
+): Promise<object> {
   serveFixture()
   const file = home.path('lockstep.yaml')
   const defaults = { ...clusterKeys, secret: 'hsm/{family}' }
   const old = { users: ['old'], state: 'secretsmanager:old' }
   await writeFile(file, stringify({ defaults, families: { old } }))
-  const io = new RecordingIo()
   const refs = clusters.flatMap((ref) => parseClusterRef(ref) ?? [])
-  await addFamily({ aws: openAws(io), io, refs }, { name: 'added', users: ['app'], file })
+  await addFamily(
+    { aws: openAws(search.io), refs, ...search },
+    { name: 'added', users: ['app'], file },
+  )
   const { source, destinations, cold } = parse(await readFile(file, 'utf8')).families.added
   return { source, destinations, cold }
 }

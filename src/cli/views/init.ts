@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../core/collections.js'
 import type { LockstepError } from '../../core/errors/errors.js'
-import { isCold } from '../../core/model/cluster.js'
+import { formatCluster, isCold } from '../../core/model/cluster.js'
 import { formatList, pluralize, shortenList } from '../../core/text/format.js'
 import type { FamilySettings } from '../../family/settings/settings.js'
 import type { AddedFamily } from '../../init/add-family.js'
@@ -28,10 +28,15 @@ export function renderAddedFamily(
   const running = new Set(
     clusters.filter((cluster) => !isCold(cluster)).map(({ region }) => region),
   )
+  const inherited = settings.members.filter((member) =>
+    clusters.every(({ clusterId }) => clusterId !== member.clusterId),
+  )
   const stopTogether = running.size > 1 && !hasStages(settings) && !settings.alternate
   return paragraphs(
     new Headline('ok', `${isNewFile ? 'Wrote' : 'Added'} the family ${name} to ${path}`),
     clusterTable(clusters),
+    inherited.length > 0 &&
+      `From defaults, it also has ${formatList(inherited.map(formatCluster))}.`,
     warnings(
       stopTogether &&
         `A rotation would stop all Regions together. To change one at a time, set "secret" in ${path} to the secret that your applications read.`,
