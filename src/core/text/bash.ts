@@ -2,18 +2,25 @@
 
 import { nonBlankLines } from './format.js'
 
-const HERE_DOCUMENT = /^(?<=[^<]<<-? *['"\\]?(?<end>\w+)\b.*\n).*(?:\n.*)*?\n\t*\k<end>$/m
-const ESCAPE_OR_QUOTES = /\\[!-~]|'[^']*'|"(?:\\[\s\S]|[^"\\])*"/
-const COMMENT = /(?<=^|[ \t;])#.*/m
+const HERE_DOCUMENT = /^(?<=[^<]<<-? *['"\\]?(?<end>[\w.-]+)\b.*\n).*(?:\n.*)*?\n\t*\k<end>$/m
+const ESCAPE_OR_SINGLE_QUOTES = /\\[!-~]|\$'(?:\\[\s\S]|[^'\\])*'|'[^']*'/
+/** A `$(…)` in them may have quotes of its own. */
+const DOUBLE_QUOTES = /"(?:\\[\s\S]|\$\([^()]*\)|(?!\$\([^()]*\))[^"\\])*"/
+const COMMENT = /(?<=^|[ \t;&|])#.*/m
 
 /** Matches the parts of Bash code that are only text. */
 const TEXT = new RegExp(
-  [HERE_DOCUMENT, ESCAPE_OR_QUOTES, COMMENT].map(({ source }) => source).join('|'),
+  [HERE_DOCUMENT, ESCAPE_OR_SINGLE_QUOTES, DOUBLE_QUOTES, COMMENT]
+    .map(({ source }) => source)
+    .join('|'),
   'gm',
 )
 
-/** Matches a space at which Bash doesn't split words. Text from web pages has them. */
-const NO_BREAK_SPACE = /(?! )[\p{Zs}\u200b\ufeff]/u
+/**
+ * Matches a space at which Bash doesn't split words, as text from web pages has them. The wide space
+ * of East Asian text is left out, since it's visible, and typed on purpose.
+ */
+const NO_BREAK_SPACE = /(?![ \u3000])[\p{Zs}\u200b\ufeff]/u
 
 /** Returns the number of the first line in which a no-break space is a part of a word, or null. */
 export function lineOfNoBreakSpace(code: string): number | null {

@@ -7,10 +7,14 @@ import { tryOrNull } from '../try-or-null.js'
 const MAX_JSON_DEPTH = 64
 
 /**
- * Matches what was meant as a JSON object: a brace before a quoted key, or braces around a colon. A
- * shell may have left its own quotes around it. A password can also begin with a brace.
+ * The signs that a text was meant as a JSON object. A shell may have left its own quotes around it.
+ * A first brace isn't enough, since a password can begin with one.
  */
-const MEANT_AS_OBJECT = /^['"]?\{(\s*\\?["'][\w.-]+\\?["']|[^:]*:.*\}['"]?$)/s
+const MEANT_AS_OBJECT = [
+  /^['"]?\{[^:]*:.*\}['"]?$/s,
+  /^['"]?\{\s*\\?["'][\w.-]+\\?["']/,
+  /^\W+(password|username)\W*[:=]/i,
+]
 
 /** The remedy for a secret that `isBrokenJson`. */
 export const MEND_JSON = 'Check its quotes and commas. A shell may have removed the quotes.'
@@ -19,7 +23,10 @@ export const MEND_JSON = 'Check its quotes and commas. A shell may have removed 
 export function isBrokenJson(text: string): boolean {
   // Trimming also removes a byte order mark.
   const trimmed = text.trim()
-  return MEANT_AS_OBJECT.test(trimmed) && (trimmed[0] !== '{' || parseJson(trimmed) === null)
+  return (
+    MEANT_AS_OBJECT.some((sign) => sign.test(trimmed)) &&
+    (trimmed[0] !== '{' || parseJson(trimmed) === null)
+  )
 }
 
 /**

@@ -178,7 +178,7 @@ export function updateSecretText(
  */
 export function requireNoBrokenJson(text: Secret, label: string): void {
   if (isBrokenJson(text.reveal()))
-    throw new LockstepError('SECRET_UNUSABLE', `${label} isn't valid JSON`, MEND_JSON)
+    throw new LockstepError('SECRET_UNUSABLE', `${label} isn't a valid JSON object`, MEND_JSON)
 }
 
 /** Parses a JSON object, or returns null. A blank text counts as `{}`. */

@@ -27,6 +27,9 @@ test.each([
   'echo "a \\" and 5~min"',
   "echo 'one\n5~min'",
   'cat << END\n5~min\nEND',
+  'cat << END-OF-TEXT\n5~min\nEND-OF-TEXT',
+  'echo "$(printf %s "5~min")"',
+  "echo $'it\\'s 5~min'",
   "cat <<-'END' | logger\n\tone\n\t5~min\n\tEND\ntrue",
 ])('in %j, a no-break space is only text', (code) => {
   for (const space of SPACES) expect(lineOfNoBreakSpace(code.replace('~', space))).toBeNull()

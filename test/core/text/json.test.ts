@@ -3,6 +3,10 @@ import { isBrokenJson } from '../../../src/core/text/json.js'
 
 test.each([
   '{password:TEST-one}',
+  '{password:TEST-one',
+  '{password=TEST-one}',
+  '"password":"TEST-one"}',
+  '[{"password":"TEST-one"}]',
   "'{password:TEST-one}'",
   "{'password': 'TEST-one'}",
   '{“password”: “TEST-one”}',

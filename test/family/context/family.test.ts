@@ -10,6 +10,7 @@ import { adminSecretsOf } from '../../../src/family/secrets/admin-secret.js'
 import {
   parseAdminPassword,
   parsePasswordSource,
+  readSource,
 } from '../../../src/family/settings/password-source.js'
 import { errorOf } from '../../assertions/errors.js'
 import { useCheapPassphrases } from '../../harness/cheap-passphrases.js'
@@ -150,14 +151,26 @@ describe('password sources', () => {
   test("an admin's secret that is broken JSON is neither tried nor overwritten as a password", async () => {
     const world = new World()
     world.cloud.write(US, ADMIN_SECRET, '{password:TEST-one}')
-    expect((await errorOf(world.run(readAdminPasswords))).message).toContain("isn't valid JSON")
+    expect((await errorOf(world.run(readAdminPasswords))).message).toContain(
+      "isn't a valid JSON object",
+    )
     const parseForUpdate = async (family: FamilyContext): Promise<unknown> =>
       adminSecretsOf(family, US)[0]?.format.parse(
         new Secret('{a:TEST-one}'),
         [CREDENTIAL.user],
         'it',
       )
-    expect((await errorOf(world.run(parseForUpdate))).message).toBe("it isn't valid JSON")
+    expect((await errorOf(world.run(parseForUpdate))).message).toBe("it isn't a valid JSON object")
+  })
+
+  test('a passphrase may look like broken JSON', async () => {
+    const world = new World()
+    world.cloud.write(US, ADMIN_SECRET, '{TEST:passphrase}')
+    const source = parsePasswordSource(`secretsmanager:${ADMIN_SECRET}`)
+    const text = await world.run(({ aws, io }) =>
+      readSource(source, { label: 'it', aws, io, scope: { region: US } }),
+    )
+    expect(text.reveal()).toBe('{TEST:passphrase}')
   })
 
   test('an ARN is read in its own Region, and #KEY chooses the value', async () => {

@@ -114,8 +114,8 @@ test.each([
 
 test.each([
   ['no username', 'TEST-old'],
-  ["isn't valid JSON", '{"password":"TEST-old"'],
-  ["isn't valid JSON", '{"username":"blue","password":"TEST-old",}'],
+  ["isn't a valid JSON object", '{"password":"TEST-old"'],
+  ["isn't a valid JSON object", '{"username":"blue","password":"TEST-old",}'],
   ['no username', '{"password":"TEST-old"}'],
   ['another user', '{"username":"TEST-red","password":"TEST-old"}'],
   ['another user', 'red:TEST-old'],
