@@ -141,17 +141,19 @@ export class Recorder {
     this.#hasEnded = true
     clearTimeout(this.#keyTimer)
     await this.#saving
-    const record = await this.#buildRecord(
+    const completed =
       this.#families && this.command.name === 'failback'
         ? await withUnrecordedEnds(this.earlierRuns, this.#families, results)
-        : results,
-    )
+        : results
+    const record = await this.#buildRecord(completed)
+    const hasAddedEnd = completed.some((result) => !results.includes(result))
     const { out, 'dry-run': isDryRun } = this.command.flags
     if (out === undefined || isDryRun) return record
+    const addition = hasAddedEnd ? ', which now has the time of the earlier failback' : ''
     const error = await catchExpected(writeRecord(out, record))
     // The command has already run. Throwing would give the exit code for "nothing has changed", so
     // only print the error.
-    this.io.note(...(error ? renderError(error) : [`Wrote ${out}`]))
+    this.io.note(...(error ? renderError(error) : [`Wrote ${out}${addition}`]))
     if (error) process.exitCode ||= EXIT.doneWithIssues
     return record
   }

@@ -117,7 +117,9 @@ test('repeating a failback with --out completes the record, which then is never 
   await drill.run(FAILOVER)
   await drill.run(UNRECORDED_FAILBACK)
   for (let count = 0; count < 2; count++) {
-    expect((await drill.run(FAILBACK)).exitCode).toBe(0)
+    const { exitCode, stderr } = await drill.run(FAILBACK)
+    expect(exitCode).toBe(0)
+    expect(stderr.includes('the earlier failback')).toBe(count === 0)
     const text = await drill.text()
     expect(text).toContain(`!${RECOVERED}, but this record lacks the failback's details\n`)
     expect(text).toContain('Ended (UTC)not recorded')
