@@ -2,7 +2,8 @@
 
 import { nonBlankLines } from './format.js'
 
-const HERE_DOCUMENT = /^(?<=[^<]<<-? *['"\\]?(?<end>[\w.-]+)\b.*\n).*(?:\n.*)*?\n\t*\k<end>$/m
+const HERE_DOCUMENT =
+  /^(?<=[^<]<<-? *['"\\]?(?<end>\w[\w.-]*)(?![\w.-]).*\n).*(?:\n.*)*?\n\t*\k<end>$/m
 const ESCAPE_OR_SINGLE_QUOTES = /\\[!-~]|\$'(?:\\[\s\S]|[^'\\])*'|'[^']*'/
 /** A `$(…)` in them may have quotes of its own. */
 const DOUBLE_QUOTES = /"(?:\\[\s\S]|\$\([^()]*\)|(?!\$\([^()]*\))[^"\\])*"/
