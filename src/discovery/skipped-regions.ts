@@ -47,7 +47,9 @@ export async function requireClonesToSkip(
     ...group.clusters.map(({ region }) => region),
     ...unseenOrigins.map(({ originRegion }) => originRegion),
   ]
-  const deniesOtherRegions = discovery.failures.some(({ error }) => error.code === 'AWS_DENIED')
+  // Naming several clusters turns the search off, which then can't have met a denial.
+  const mayDenyUnusedRegions =
+    refs.length > 1 || discovery.failures.some(({ error }) => error.code === 'AWS_DENIED')
 
   for (const region of toCheck.filter((name) => !regionsWithClones.includes(name))) {
     const error = failures.find((failure) => failure.region === region)?.error
@@ -60,12 +62,12 @@ export async function requireClonesToSkip(
     // If a policy denies the unused Regions, only the name can show a typo. Nobody means to skip
     // the only Region that is left.
     const meant = toChange.find((name) => distance(name, region) <= MAX_TYPOS)
-    if (error.code === 'AWS_DENIED' && deniesOtherRegions && meant && toChange.length > 1) {
+    if (error.code === 'AWS_DENIED' && mayDenyUnusedRegions && meant && toChange.length > 1) {
       const clusterFlags = clones.map((clone) => `--cluster ${formatCluster(clone)}`).join(' ')
       throw new LockstepError(
         'USAGE',
         `can't skip ${region}, which is denied, and may be a typo for ${meant}`,
-        `Correct --skip. If it's right, keep it, and name the clusters to change: ${clusterFlags}`,
+        `Correct --skip. If it's right, keep it, and name every cluster: ${clusterFlags} --cluster ${region}/CLUSTER-ID`,
       )
     }
   }

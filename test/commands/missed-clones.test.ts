@@ -45,6 +45,11 @@ describe('--skip in a change', () => {
     ['has no clone', [], `--skip ${LONDON}`],
     ["doesn't exist", [], '--skip eu-wset-1'],
     ['is denied like other unused Regions', [LONDON, TOKYO], `--skip ${LONDON}`],
+    [
+      'is denied, and has none of the named clusters',
+      [LONDON],
+      `--cluster ${A} --cluster ${B} --skip ${LONDON}`,
+    ],
     ['has none of the named clusters', [], `--cluster ${A} --cluster ${B} --skip ${LONDON}`],
   ])('is refused for a Region that %s', async (_, denied, flags) => {
     await deny(...denied)
@@ -67,11 +72,13 @@ describe('--skip in a change', () => {
   })
 })
 
-test('a --skip that may be a typo is accepted once the other clusters are named', async () => {
+test('a --skip that may be a typo is accepted once every cluster is named, and its reminder has them all', async () => {
   await deny(OHIO, TOKYO)
   const line = `${SET_PASSWORD} --skip ${OHIO}`
   const clusterFlags = /--cluster .*/.exec((await run(line)).stderr)?.[0]
-  expect((await run(`${line} ${clusterFlags}`)).exitCode).toBe(6)
+  const { exitCode, stdout } = await run(`${line} ${clusterFlags?.replace('CLUSTER-ID', C)}`)
+  expect(exitCode).toBe(6)
+  expect(stdout).toContain(`--cluster ${OHIO}/${C}`)
   expect(await changedRegions()).toEqual([EU, US])
 })
 
