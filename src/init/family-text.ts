@@ -112,9 +112,14 @@ function chooseEntries(
 
   function entryFor(cluster: Cluster): Entry {
     const name = formatCluster(cluster)
+    // A Region that had only backups may have a cluster by now.
+    const { region: _region, ...keys } =
+      known.find((entry) => entry.cluster === name) ??
+      entriesOf(defaults, 'cold').find(({ region }) => region === cluster.region) ??
+      {}
     return withoutFixedSecret({
       cluster: name,
-      ...known.find((entry) => entry.cluster === name),
+      ...keys,
       ...(!isOneProfile && cluster.profile !== null && { profile: cluster.profile }),
     })
   }

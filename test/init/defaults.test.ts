@@ -63,6 +63,12 @@ test.each([
     [],
     { source: A, destinations: [B, ELSEWHERE] },
   ],
+  [
+    'a clone in a Region that had only backups',
+    { source: A, cold: [{ region: 'eu-west-1', secret: OWN_SECRET.secret }] },
+    [],
+    { source: A, destinations: [OWN_SECRET], cold: [] },
+  ],
   ['unrelated clusters', { source: ELSEWHERE }, [], { source: A, destinations: [B] }],
 ])('a new family with %s lists its clusters, which keep their own keys', async (_, defaults, refs, keys) => {
   expect(await clusterKeysAfterInit(defaults, refs)).toEqual(keys)
