@@ -13,7 +13,7 @@ const MAX_JSON_DEPTH = 64
 const MEANT_AS_OBJECT = [
   /^['"]?\{[^:]*:.*\}['"]?$/s,
   /^['"]?\{\s*\\?["'][\w.-]+\\?["']/,
-  /^\W+(password|username)\W*[:=]/i,
+  /^[{["']\W*(password|username)\W*[:=]/i,
 ]
 
 /** The remedy for a secret that `isBrokenJson`. */

@@ -25,6 +25,7 @@ test.each([
   '{}',
   '{TEST-one}',
   '{TEST:one',
+  '#Password=TEST',
   '{"TEST-one',
   'admin:{TEST-one}',
 ])("%j isn't broken JSON", (text) => {
