@@ -144,12 +144,19 @@ export async function runShell(command: string, options: ShellOptions): Promise<
     }
     while (size > MAX_INPUT_BYTES) size -= chunks.shift()?.length ?? size
   })
-  const signal = AbortSignal.any([overflow.signal, options.signal ?? overflow.signal])
-  const exitError = await waitForExit(child, { ...options, signal })
+  const exitError = await waitForExit(
+    child,
+    onOutput ? options : withSignal(options, overflow.signal),
+  )
   if (child.stdout) await releasePipe(child.stdout)
   if (isLineOpen) onOutput?.('\n')
   const error = overflow.signal.aborted ? `printed ${OVER_INPUT_LIMIT}` : exitError
   return { error, output: Buffer.concat(chunks) }
+}
+
+/** Returns options with which a further signal stops the shell too. */
+function withSignal(options: ShellOptions, signal: AbortSignal): ShellOptions {
+  return { ...options, signal: options.signal ? AbortSignal.any([options.signal, signal]) : signal }
 }
 
 /** Tells whether this process has a terminal, even if its streams are redirected. */
