@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
 
 const { env } = process
+// npm makes that clone in its own cache, under this name on every host.
 if (!process.cwd().includes('/_cacache/tmp/git-clone')) process.exit(0)
 
 // npm passes --global on to its install in the clone. That install therefore adds no dependencies,
