@@ -21,12 +21,14 @@ export const MEND_JSON = 'Check its quotes and commas. A shell may have removed 
 
 /** Tells whether a secret's text was meant as a JSON object, but isn't one. */
 export function isBrokenJson(text: string): boolean {
+  return MEANT_AS_OBJECT.some((sign) => sign.test(text.trim())) && parseJsonObject(text) === null
+}
+
+/** Parses a JSON object, or returns null. A blank text counts as `{}`. */
+export function parseJsonObject(text: string): Record<string, unknown> | null {
   // Trimming also removes a byte order mark.
-  const trimmed = text.trim()
-  return (
-    MEANT_AS_OBJECT.some((sign) => sign.test(trimmed)) &&
-    (trimmed[0] !== '{' || parseJson(trimmed) === null)
-  )
+  const trimmed = text.trim() || '{}'
+  return trimmed.startsWith('{') ? (parseJson(trimmed) as Record<string, unknown> | null) : null
 }
 
 /**

@@ -5,11 +5,12 @@ import { groupBy } from '../../core/collections.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { isValidHsmPassword, withoutUserName } from '../../core/model/password.js'
+import { parseJsonObject } from '../../core/text/json.js'
 import { Secret } from '../../core/text/secret.js'
 import type { FamilyContext } from '../context/family.js'
 import { isSecretName, parseSecretSource } from '../settings/password-source.js'
 import { type FamilySettings, settingsIn } from '../settings/settings.js'
-import { parseJsonObject, requireNoBrokenJson, type SecretFormat } from './secret-text.js'
+import { requireNoBrokenJson, type SecretFormat } from './secret-text.js'
 
 /**
  * Lists the secrets that `rotate admin` publishes the admin's new password to in a Region: those

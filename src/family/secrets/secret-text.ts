@@ -11,7 +11,7 @@ import {
   isValidHsmPassword,
   withoutUserName,
 } from '../../core/model/password.js'
-import { isBrokenJson, MEND_JSON, parseJson } from '../../core/text/json.js'
+import { isBrokenJson, MEND_JSON, parseJsonObject } from '../../core/text/json.js'
 import { encodingsOf, percentEncode, rememberPassword } from '../../core/text/redactor.js'
 import { Secret } from '../../core/text/secret.js'
 import { tryOrNull } from '../../core/try-or-null.js'
@@ -179,13 +179,6 @@ export function updateSecretText(
 export function requireNoBrokenJson(text: Secret, label: string): void {
   if (isBrokenJson(text.reveal()))
     throw new LockstepError('SECRET_UNUSABLE', `${label} isn't a valid JSON object`, MEND_JSON)
-}
-
-/** Parses a JSON object, or returns null. A blank text counts as `{}`. */
-export function parseJsonObject(text: string): Record<string, unknown> | null {
-  // Trimming also removes a byte order mark.
-  const trimmed = text.trim() || '{}'
-  return trimmed.startsWith('{') ? (parseJson(trimmed) as Record<string, unknown> | null) : null
 }
 
 /**
