@@ -9,7 +9,8 @@ import { setUserRecord } from '../../family/state/document.js'
 import { generationWith } from '../../family/state/history.js'
 import type { HsmSession } from '../../hsm/api/hsm-client.js'
 import type { Target } from '../../hsm/api/target.js'
-import { type ClusterTargets, HsmWriter } from './hsm-writer.js'
+import type { ClusterTargets } from './hsm-ledger.js'
+import { HsmWriter } from './hsm-writer.js'
 
 /**
  * The writer for `rotate admin`, in which two admins set each other's password. An admin never sets
@@ -49,7 +50,7 @@ export class AdminWriter extends HsmWriter {
       throw loginRefusedError(target, second, failure)
     }
     await this.#setOtherAdmin(session, cluster, second)
-    for (const target of cluster.targets) this.markVerified(target)
+    for (const target of cluster.targets) this.ledger.markVerified(target)
   }
 
   /**

@@ -62,7 +62,9 @@ function toRejoinContext(run: Run, startingGoal?: RegionGoal): RejoinContext {
       return { ...listedRegion, credentials, isAccepted }
     }
     const { stage, goal } = begun
-    const isSet = goal.clusters.every(({ targets }) => stage.writer.verifiedAt(targets) !== null)
+    const isSet = goal.clusters.every(
+      ({ targets }) => stage.writer.ledger.verifiedAt(targets) !== null,
+    )
     if (isSet || goal === startingGoal) return { ...goal, isAccepted }
     const isUnknown = isStopped(goal) && mayHaveSentWrite(stage, goal)
     return { ...goal, credentials: isUnknown ? [] : goal.published, isAccepted }

@@ -142,7 +142,7 @@ export function mayHaveSentWrite({ writer }: StageRun, goal: RegionGoal): boolea
     ...goal.clusters.flatMap((cluster) => cluster.targets),
   ]
   const isSent = targets.some((target) =>
-    goal.credentials.some(({ user }) => writer.hasSent(target, user)),
+    goal.credentials.some(({ user }) => writer.ledger.hasSent(target, user)),
   )
   return isSent || wasStopped(goal)
 }

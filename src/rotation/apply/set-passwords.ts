@@ -63,7 +63,7 @@ async function setUntilVerified(
   do {
     await stage.writer.setPasswordsOnClusters(latestClusters)
     latestClusters = await relist(stage)
-  } while (stage.writer.unverifiedTargets(latestClusters).length > 0)
+  } while (stage.writer.ledger.unverifiedTargets(latestClusters).length > 0)
 }
 
 /**

@@ -93,7 +93,7 @@ export async function clearVerifiedRefusals({ kind, goals, writer }: StageRun): 
   if (!affectsApplications(kind)) return
   async function clearIn({ region, clusters, credentials }: RegionGoal): Promise<void> {
     const outdated = clusters
-      .filter(({ targets }) => writer.verifiedAt(targets) !== null)
+      .filter(({ targets }) => writer.ledger.verifiedAt(targets) !== null)
       .filter((cluster) => credentials.some((credential) => hasRefused(cluster, credential)))
     if (outdated.length === 0) return
     await region.state.update((draft) => {
@@ -207,7 +207,7 @@ function endOfDecision(
 function hasVerifiedDesired({ writer, history }: StageRun, goal: RegionGoal): boolean {
   if (goal.isRestartOnlyUndo || goal.generation.id !== desiredGeneration(history)?.id) return false
   return goal.clusters.every(
-    ({ coversAllHsms, targets }) => coversAllHsms && writer.verifiedAt(targets) !== null,
+    ({ coversAllHsms, targets }) => coversAllHsms && writer.ledger.verifiedAt(targets) !== null,
   )
 }
 
@@ -305,7 +305,7 @@ function markVerified(draft: RegionState, { writer, history }: StageRun, goal: R
   // refusals must stay, or each further run could add a failed login.
   const forgotten = generation === desiredGeneration(history)?.id ? { refused: [] } : {}
   for (const { clusterId, targets, coversAllHsms } of goal.clusters) {
-    const verifiedAt = writer.verifiedAt(targets)
+    const verifiedAt = writer.ledger.verifiedAt(targets)
     if (verifiedAt === null) continue
     for (const credential of goal.credentials) forgetRefusal(draft, clusterId, credential)
     // A skipped HSM may have any password, so its cluster stays unknown.
@@ -314,7 +314,7 @@ function markVerified(draft: RegionState, { writer, history }: StageRun, goal: R
       const record = setUserRecord(draft, clusterId, user, { generation, ...forgotten })
       record.verifiedAt = isoTime(verifiedAt)
       record.hsms = hsmIdsOf(targets)
-      record.approvedBy = writer.approvedBy(targets)
+      record.approvedBy = writer.ledger.approvedBy(targets)
     }
   }
 }

@@ -141,7 +141,7 @@ function undoGoalOf(stage: StageRun, goal: RegionGoal): RegionGoal | null {
     // An HSM that has joined since the plan may be a copy of one that has got a write.
     const isNew = !goal.listings.some((listing) => listing.target.id === target.id)
     const candidates = isNew ? goal.clusters.flatMap(({ targets }) => targets) : [target]
-    return candidates.some((candidate) => writer.hasSent(candidate, credential.user))
+    return candidates.some((candidate) => writer.ledger.hasSent(candidate, credential.user))
   }
   const needsOnlyLogin = (target: Target, credential: Credential) =>
     !mayHaveChanged(target, credential)
