@@ -9,6 +9,7 @@ import { setUserRecord } from '../../family/state/document.js'
 import { generationWith } from '../../family/state/history.js'
 import type { HsmSession } from '../../hsm/api/hsm-client.js'
 import type { Target } from '../../hsm/api/target.js'
+import { goalOf } from './goal.js'
 import type { ClusterTargets } from './hsm-ledger.js'
 import { HsmWriter } from './hsm-writer.js'
 
@@ -38,13 +39,13 @@ export class AdminWriter extends HsmWriter {
 
   /** Sets the whole cluster, even if only an HSM that has joined is unverified. */
   protected override async setPasswordsOnTargets({ cluster }: ClusterTargets): Promise<void> {
-    const session = await this.sessions.get('admin', cluster.targets)
-    const first = await this.guard.logInAdmin(session, cluster)
+    const session = await this.services.sessions.get('admin', cluster.targets)
+    const first = await this.services.guard.logInAdmin(session, cluster)
     const second = await this.#setOtherAdmin(session, cluster, first)
-    await requireNoNewHsm(this.family, cluster)
+    await requireNoNewHsm(this.services.family, cluster)
     // The second admin acts with the password that was just verified, so there is none to choose.
     for (const target of cluster.targets) {
-      const failure = await logIn(this.family.io, session, target, second)
+      const failure = await logIn(this.services.family.io, session, target, second)
       if (failure === null) continue
       await recordRefusal(cluster, second, [target])
       throw loginRefusedError(target, second, failure)
@@ -63,7 +64,7 @@ export class AdminWriter extends HsmWriter {
     actor: Credential,
   ): Promise<Credential> {
     const { state, clusterId, targets } = cluster
-    const credential = this.goalOf(cluster).credentials.find(
+    const credential = goalOf(this.goals, cluster).credentials.find(
       ({ user }) => !sameUser(user, actor.user),
     )
     if (credential === undefined) throw new Error('a generation of the admins lacks one of them')

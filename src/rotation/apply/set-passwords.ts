@@ -38,7 +38,7 @@ export function setPasswords(
       const isUnanswered = leases.hasInFlightWrite || hasLostConnection(failure)
       if (!isUnanswered || !isUrgent) throw failure
       // The copy of a lost user may be what gets no answer, so a last try does without it.
-      if (isRetry && !writer.dropSources(latestClusters, failure.text)) throw failure
+      if (isRetry && !writer.admins.dropSources(latestClusters, failure.text)) throw failure
 
       const message = `${failure.text.headline}. lockstep connects again, and tries once more.`
       family.io.report({ type: 'warning', message })
@@ -76,18 +76,18 @@ export async function reconnect(
   relist: Relist = refreshClusters,
 ): Promise<readonly ActiveClusterWithState[]> {
   const { goals, leases, sessions, writer, progress } = stage
+  const sources = clustersOf(goals).map((cluster) => writer.sources.sourceOf(cluster).target.region)
   // These Regions count as working again only once they have accepted a login.
-  for (const region of [...regionNames(goals), ...writer.sourcesOf(clustersOf(goals))])
-    progress.lastLoginError.delete(region)
+  for (const region of [...regionNames(goals), ...sources]) progress.lastLoginError.delete(region)
   await leases.recordInFlightWrites(regionNames(goals))
   await sessions.close()
   const clusters = await relist(stage)
-  writer.stopCopying()
-  await writer.dropSilentSources(clusters)
+  writer.sources.stopCopyingPasswords()
+  await writer.admins.dropSilentSources(clusters)
   const failure = await catchExpected(writer.logInAdmins(clusters))
   if (failure === undefined) return clusters
   const mayBeSource = failure instanceof HsmFailure && failure.kind !== 'interrupted'
-  if (!mayBeSource || !writer.dropSources(clusters, failure.text)) throw failure
+  if (!mayBeSource || !writer.admins.dropSources(clusters, failure.text)) throw failure
   return reconnect(stage, relist)
 }
 

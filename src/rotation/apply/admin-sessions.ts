@@ -1,0 +1,129 @@
+import {
+  catchExpected,
+  hasCode,
+  LockstepError,
+  Message,
+  settleAll,
+  throwIfInterrupted,
+} from '../../core/errors/errors.js'
+import { MistypedPasswordError } from '../../core/io/reprompt.js'
+import { formatCluster } from '../../core/model/cluster.js'
+import type { FamilyContext } from '../../family/context/family.js'
+import type { LoginGuard } from '../../family/logins/login-guard.js'
+import type { ActiveClusterWithState } from '../../family/regions/targets.js'
+import type { HsmSession } from '../../hsm/api/hsm-client.js'
+import type { SessionPool } from '../../hsm/api/session-pool.js'
+import { type CopySources, warnOfNoCopy } from './copy-sources.js'
+import type { Retries } from './retries.js'
+
+/** The errors of an admin's login that repeating the command wouldn't cure. */
+const ADMIN_ERRORS = ['ADMIN_REFUSED', 'APPROVAL_NEEDED', 'PASSWORD_UNUSABLE'] as const
+
+/** What an admin's login needs of its run. */
+export interface LoginServices {
+  readonly family: FamilyContext
+  readonly sessions: SessionPool
+  readonly guard: LoginGuard
+  readonly retries: Retries
+}
+
+/**
+ * Logs the admins in. A cluster's admin session must include the source of its copies, so this class
+ * also gives up a source that it can't use.
+ */
+export class AdminSessions {
+  readonly #loggedInSessions = new WeakSet<HsmSession>()
+
+  constructor(
+    private readonly services: LoginServices,
+    private readonly sources: CopySources,
+  ) {}
+
+  /**
+   * Logs the admin in on those of these clusters where it isn't logged in yet. The first cluster
+   * and the sources of `syncUser` go first, one at a time, so that a wrong password costs only one
+   * failed login.
+   */
+  async logInAll(clusters: readonly ActiveClusterWithState[]): Promise<void> {
+    await settleAll(clusters.map((cluster) => this.#connect(cluster)))
+    const syncSources = clusters.filter((source) =>
+      clusters.some(
+        (cluster) =>
+          cluster !== source &&
+          this.sources.sourceOf(cluster).target.clusterId === source.clusterId,
+      ),
+    )
+    for (const cluster of [...clusters.slice(0, 1), ...syncSources]) await this.logIn(cluster)
+    await settleAll(clusters.map((cluster) => this.logIn(cluster)))
+  }
+
+  /** Returns the cluster's admin session, and logs in there the first time. */
+  async logIn(cluster: ActiveClusterWithState): Promise<HsmSession> {
+    const session = await this.#adminSession(cluster)
+    if (this.#loggedInSessions.has(session)) return session
+    // This reads `admin-state` from AWS. A try that failed may have left the admin logged in.
+    await this.services.retries.withBackoff(cluster.region, async (isRetry) => {
+      if (isRetry) await session.logout()
+      await this.services.guard.logInAdmin(session, cluster)
+    })
+    if (!(await this.#logInOnSource(session, cluster))) {
+      await session.logout()
+      return this.logIn(cluster)
+    }
+    await session.prepareWrites?.(cluster.targets[0])
+    this.#loggedInSessions.add(session)
+    return session
+  }
+
+  /**
+   * Gives up copying these clusters' lost users from a clone, and says why.
+   * @returns false if none was to be copied
+   */
+  dropSources(clusters: readonly ActiveClusterWithState[], reason: Message): boolean {
+    const hasDropped = this.sources.dropRestoreSources(clusters)
+    if (hasDropped) warnOfNoCopy(this.services.family.io, reason)
+    return hasDropped
+  }
+
+  /** Calls `dropSources` for each of these clusters whose source doesn't answer now. */
+  async dropSilentSources(clusters: readonly ActiveClusterWithState[]): Promise<void> {
+    for (const cluster of clusters) {
+      const source = this.sources.restoreSourceOf(cluster)?.cluster
+      if (!source || (await this.services.sessions.answers(source, this.services.family.clock)))
+        continue
+      throwIfInterrupted(this.services.family.io.signal)
+      this.dropSources([cluster], new Message(`${formatCluster(source)} doesn't answer`))
+    }
+  }
+
+  /**
+   * Logs the admin in on the source of a cluster's copies, since a copy needs it on both ends. Returns
+   * false if that has failed for a lost user, which is then created instead.
+   */
+  async #logInOnSource(session: HsmSession, cluster: ActiveClusterWithState): Promise<boolean> {
+    const source = this.sources.sourceOf(cluster)
+    if (source.cluster === cluster) return true
+    const error = await catchExpected(
+      this.services.guard.logInAdmin(session, source.cluster, [source.target]),
+    )
+    if (!(error instanceof LockstepError)) return true
+    const isLasting = hasCode(error, ...ADMIN_ERRORS) && !(error instanceof MistypedPasswordError)
+    if (!isLasting || !this.dropSources([cluster], error.text)) throw error
+    return false
+  }
+
+  /**
+   * Opens a cluster's sessions and reads the quorum, which the admin's session remembers. Clusters
+   * can do this in parallel, so that `prepareWrites` needn't read it for one after another.
+   */
+  async #connect(cluster: ActiveClusterWithState): Promise<void> {
+    const quorum = this.#adminSession(cluster).then((admin) => admin.readQuorum(cluster.targets[0]))
+    await settleAll<unknown>([quorum, this.services.sessions.get('user', cluster.targets)])
+  }
+
+  /** Returns a cluster's admin session, which also includes the source of its copies. */
+  #adminSession(cluster: ActiveClusterWithState): Promise<HsmSession> {
+    const from = this.sources.sourceOf(cluster).target
+    return this.services.sessions.get('admin', [...new Set([from, ...cluster.targets])])
+  }
+}
