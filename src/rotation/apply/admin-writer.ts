@@ -64,9 +64,8 @@ export class AdminWriter extends HsmWriter {
     actor: Credential,
   ): Promise<Credential> {
     const { state, clusterId, targets } = cluster
-    const credential = goalOf(this.goals, cluster).credentials.find(
-      ({ user }) => !sameUser(user, actor.user),
-    )
+    const goal = goalOf(this.goals, cluster)
+    const credential = goal.credentials.find(({ user }) => !sameUser(user, actor.user))
     if (credential === undefined) throw new Error('a generation of the admins lacks one of them')
     await state.update((draft) => {
       const generation = generationWith(draft, [actor])?.id ?? null
@@ -74,7 +73,7 @@ export class AdminWriter extends HsmWriter {
       setUserRecord(draft, clusterId, credential.user, { generation: null })
     })
     for (const target of targets)
-      await this.changePassword({ session, cluster, target, credential })
+      await this.changePassword({ session, goal, cluster, target, credential })
     // HSMs refuse to change a user who is logged in.
     await session.logout()
     return credential

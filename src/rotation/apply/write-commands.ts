@@ -1,0 +1,200 @@
+// The single commands of a write. Each is sent once, and leaves what follows a failure to its caller.
+
+import { LockstepError, Message, Quotation } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import { findUser, formatUser } from '../../core/model/hsm-user.js'
+import type { Credential } from '../../core/model/password.js'
+import type { FamilyContext } from '../../family/context/family.js'
+import type { FailedLogin } from '../../family/logins/login.js'
+import type { LoginGuard } from '../../family/logins/login-guard.js'
+import type { ActiveClusterWithState } from '../../family/regions/targets.js'
+import type { FamilySettings } from '../../family/settings/settings.js'
+import {
+  type HsmSession,
+  isRefusedAsLoggedIn,
+  readListings,
+  type UtilityResult,
+  type WriteOptions,
+} from '../../hsm/api/hsm-client.js'
+import { formatTarget, locationOf, type Target } from '../../hsm/api/target.js'
+import { canSyncUser } from '../../hsm/users/copy-rules.js'
+import { lacksUser } from '../../hsm/users/listed-users.js'
+import { isMissingOnCluster } from '../plan/lost-users.js'
+import type { CopySources } from './copy-sources.js'
+import type { CreatedUsers, Origin } from './created-users.js'
+import type { RegionGoal } from './goal.js'
+import type { HsmLedger } from './hsm-ledger.js'
+import type { Leases } from './leases.js'
+
+/** What the writes of a run, or of one undo, work with. */
+export interface WriteContext {
+  readonly family: FamilyContext
+  readonly guard: LoginGuard
+  readonly leases: Leases
+  readonly createdUsers: CreatedUsers
+  readonly ledger: HsmLedger
+  readonly sources: CopySources
+}
+
+/** One password for one target, with the session of its admin and the goal of its Region. */
+export interface Write {
+  readonly session: HsmSession
+  readonly goal: RegionGoal
+  readonly cluster: ActiveClusterWithState
+  readonly target: Target
+  readonly credential: Credential
+}
+
+/** The utility's answer to a write that it didn't confirm. */
+export type WriteFailure = Exclude<UtilityResult, { kind: 'done' }>
+
+/** Sends the command that sets the password, or that creates the user with it. Returns null for success. */
+export function sendPassword(
+  context: WriteContext,
+  write: Write,
+  command: 'setPassword' | 'createUser',
+): Promise<WriteFailure | null> {
+  const { session, target, credential } = write
+  return sendCommand(context, write, [target.region], (options) =>
+    session[command](target, credential.user, credential.password, options),
+  )
+}
+
+/**
+ * Sends `syncUser` or `user replicate`, unless that isn't safe. Returns null for success.
+ * @param regions the Regions whose leases the copy needs
+ */
+export async function sendCopy(
+  context: WriteContext,
+  write: Write,
+  from: Target,
+  regions: readonly RegionName[],
+): Promise<WriteFailure | 'not-sent' | null> {
+  const { session, target, credential } = write
+  if (from.id === target.id) return 'not-sent'
+  const row = findUser(await session.listUsers(from), credential.user)
+  if (row === undefined) return 'not-sent'
+  const users = await session.listUsers(target)
+  if (!canSyncUser(row, users)) return 'not-sent'
+  // A copy of a user that this run has created is just as new.
+  const origin = context.createdUsers.originOf(from.clusterId, credential.user) ?? 'copied'
+  if (lacksUser(users, row)) await noteNewUser(context, write, origin)
+  return sendCommand(context, write, regions, (options) =>
+    session.replicate(from, target, row, options),
+  )
+}
+
+/**
+ * Sends one command, after confirming the leases. Returns null for success, or else the failure.
+ * If no answer comes, it notes that the write may still arrive, and throws.
+ * @param regions the Regions whose leases the command needs
+ */
+export async function sendCommand(
+  context: WriteContext,
+  write: Write,
+  regions: readonly RegionName[],
+  send: (options: WriteOptions) => Promise<UtilityResult>,
+): Promise<WriteFailure | null> {
+  const { io, clock } = context.family
+  const { target, credential } = write
+  await context.guard.awaitLogout(target.clusterId)
+  const subject = { user: formatUser(credential.user), ...locationOf(target) }
+  let sentAt: number | undefined
+  try {
+    const answer = await send({
+      beforeSend: async (command, approvedBy = []) => {
+        await context.leases.confirm(regions)
+        sentAt = clock.now()
+        context.ledger.noteSent(target, credential.user, approvedBy)
+        io.report({ type: 'write', command, ...subject })
+      },
+    })
+    if (answer.kind === 'unknown') throw writeError(context.family, write, answer)
+    if (answer.kind === 'done') return null
+    if (sentAt !== undefined) io.report({ type: 'write-failed', ...subject })
+    return answer
+  } catch (error) {
+    if (sentAt !== undefined) {
+      context.leases.noteInFlightWrite(target.region, sentAt)
+      io.report({ type: 'write-failed', ...subject })
+    }
+    throw error
+  }
+}
+
+/**
+ * Logs in, and returns null for success, or else the failure.
+ * @param type the event to report. `accepted` means that the write has failed, but that the target
+ *   had the password already.
+ */
+export async function verifyPassword(
+  context: WriteContext,
+  { cluster, target, credential }: Omit<Write, 'session'>,
+  type: 'verified' | 'accepted',
+): Promise<FailedLogin | null> {
+  const failure = await context.guard.verifyLogin(cluster, target, credential)
+  if (failure) return failure
+  context.family.io.report({
+    type,
+    user: formatUser(credential.user),
+    ...locationOf(target),
+  })
+  context.createdUsers.noteLogin(cluster.clusterId, credential.user)
+  return null
+}
+
+/** Notes that a cluster is about to get a user, if all its HSMs lack that, or did in the plan. */
+export async function noteNewUser(
+  context: WriteContext,
+  { session, goal, cluster, credential: { user } }: Write,
+  origin: Origin,
+): Promise<void> {
+  if (user.type !== 'CU') return
+  const isMissing =
+    isMissingOnCluster(goal.listings, cluster.clusterId, user) ||
+    isMissingOnCluster(await readListings(session, cluster.targets), cluster.clusterId, user)
+  if (isMissing) context.createdUsers.noteAttempt({ goal, cluster, user, origin })
+}
+
+/** Tells whether a quorum must approve a copy to a target. */
+export async function needsApproval({ session, target }: Write): Promise<boolean> {
+  const { change, replicate } = await session.readQuorum(target)
+  return change > 1 || replicate > 1
+}
+
+/**
+ * Returns the error for a failed write. If the write was repeated, it also quotes the first failure,
+ * since the last one may only say that the approval is used up.
+ */
+export function writeError(
+  { settings }: FamilyContext,
+  { target, credential }: Write,
+  failure: WriteFailure,
+  firstFailure = failure,
+): LockstepError {
+  const where = formatTarget(target)
+  const user = credential.user.name
+  if (isRefusedAsLoggedIn(failure)) {
+    return new LockstepError(
+      'USER_LOGGED_IN',
+      new Message(`${user} is logged in on ${where}`, new Quotation(failure.text)),
+      logoutRemedy(settings, credential),
+    )
+  }
+  const quotations = [...new Set([firstFailure.text, failure.text])].map(
+    (text) => new Quotation(text),
+  )
+  return new LockstepError(
+    'WRITE_FAILED',
+    new Message(`${where} didn't confirm the change of ${user}`, ...quotations),
+  )
+}
+
+function logoutRemedy({ alternate, hooks }: FamilySettings, { user }: Credential): string {
+  if (user.type !== 'CU') return "End its sessions of AWS's utility, on every host."
+  if (alternate)
+    return 'Restart the applications that still have this user, so that they read the secret again.'
+  return hooks['before-change']
+    ? 'Your before-change hook has missed an application that uses this user. Find it, and stop it.'
+    : 'Stop every application that logs in as this user, or let a before-change hook do that.'
+}
