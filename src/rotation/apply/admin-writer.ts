@@ -12,6 +12,7 @@ import type { Target } from '../../hsm/api/target.js'
 import { goalOf } from './goal.js'
 import type { ClusterTargets } from './hsm-ledger.js'
 import { HsmWriter } from './hsm-writer.js'
+import { changePassword } from './target-writer.js'
 
 /**
  * The writer for `rotate admin`, in which two admins set each other's password. An admin never sets
@@ -72,8 +73,10 @@ export class AdminWriter extends HsmWriter {
       setUserRecord(draft, clusterId, actor.user, { generation })
       setUserRecord(draft, clusterId, credential.user, { generation: null })
     })
-    for (const target of targets)
-      await this.changePassword({ session, goal, cluster, target, credential })
+    for (const target of targets) {
+      const write = { session, goal, cluster, target, credential }
+      await changePassword(this.context, write, this.retryPolicy)
+    }
     // HSMs refuse to change a user who is logged in.
     await session.logout()
     return credential

@@ -20,6 +20,7 @@ import { formatTarget, locationOf, type Target } from '../../hsm/api/target.js'
 import { canSyncUser } from '../../hsm/users/copy-rules.js'
 import { lacksUser } from '../../hsm/users/listed-users.js'
 import { isMissingOnCluster } from '../plan/lost-users.js'
+import type { AdminSessions } from './admin-sessions.js'
 import type { CopySources } from './copy-sources.js'
 import type { CreatedUsers, Origin } from './created-users.js'
 import type { RegionGoal } from './goal.js'
@@ -34,6 +35,7 @@ export interface WriteContext {
   readonly createdUsers: CreatedUsers
   readonly ledger: HsmLedger
   readonly sources: CopySources
+  readonly admins: AdminSessions
 }
 
 /** One password for one target, with the session of its admin and the goal of its Region. */
