@@ -74,8 +74,8 @@ export class AdminWriter extends HsmWriter {
       setUserRecord(draft, clusterId, credential.user, { generation: null })
     })
     for (const target of targets) {
-      const write = { session, goal, cluster, target, credential }
-      await changePassword(this.context, write, this.retryPolicy)
+      const write = { ...this.context, session, goal, cluster, target, credential }
+      await changePassword(write, this.retryPolicy)
     }
     // HSMs refuse to change a user who is logged in.
     await session.logout()

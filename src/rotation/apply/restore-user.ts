@@ -13,7 +13,6 @@ import {
   sendCopy,
   sendPassword,
   type Write,
-  type WriteContext,
   type WriteFailure,
   writeError,
 } from './write-commands.js'
@@ -22,24 +21,21 @@ import {
  * Sets the password. If the target lacks the user, it first copies or else creates that. Returns null
  * for success.
  */
-export async function setOrRestore(
-  context: WriteContext,
-  write: Write,
-): Promise<WriteFailure | null> {
+export async function setOrRestore(write: Write): Promise<WriteFailure | null> {
   const { session, cluster, target, credential } = write
-  const failure = await sendPassword(context, write, 'setPassword')
+  const failure = await sendPassword(write, 'setPassword')
   if (failure === null || !lacksUser(await session.listUsers(target), credential.user))
     return failure
   // Keys belong to a crypto user's ID, which a new user may not get again. So copy it if
   // possible.
   for (const from of credential.user.type === 'CU' ? cluster.targets : []) {
-    const copyFailure = await copyLostUser(context, write, from)
+    const copyFailure = await copyLostUser(write, from)
     if (copyFailure === 'not-sent') continue
-    if (copyFailure) return recoverFromRefusedCopy(context, write, from)
-    return sendPassword(context, write, 'setPassword')
+    if (copyFailure) return recoverFromRefusedCopy(write, from)
+    return sendPassword(write, 'setPassword')
   }
-  const isCopied = await copyFromClone(context, write)
-  return isCopied ? sendPassword(context, write, 'setPassword') : createUser(context, write)
+  const isCopied = await copyFromClone(write)
+  return isCopied ? sendPassword(write, 'setPassword') : createUser(write)
 }
 
 /**
@@ -47,24 +43,20 @@ export async function setOrRestore(
  * second ID. So that is only for a quorum, which may refuse every copy, and for a Region that no undo
  * would start again.
  */
-async function recoverFromRefusedCopy(
-  context: WriteContext,
-  write: Write,
-  from: Target,
-): Promise<WriteFailure | null> {
-  if (await needsApproval(write)) return createUser(context, write)
-  const failure = await copyLostUser(context, write, from)
-  if (failure === null || failure === 'not-sent') return sendPassword(context, write, 'setPassword')
+async function recoverFromRefusedCopy(write: Write, from: Target): Promise<WriteFailure | null> {
+  if (await needsApproval(write)) return createUser(write)
+  const failure = await copyLostUser(write, from)
+  if (failure === null || failure === 'not-sent') return sendPassword(write, 'setPassword')
   const { goal } = write
-  return goal.wasRefusing || wasStopped(goal) ? createUser(context, write) : failure
+  return goal.wasRefusing || wasStopped(goal) ? createUser(write) : failure
 }
 
-async function createUser(context: WriteContext, write: Write): Promise<WriteFailure | null> {
-  await noteNewUser(context, write, 'created')
-  const createFailure = await sendPassword(context, write, 'createUser')
+async function createUser(write: Write): Promise<WriteFailure | null> {
+  await noteNewUser(write, 'created')
+  const createFailure = await sendPassword(write, 'createUser')
   // Some of the cluster's HSMs may have had the user already. Creating it doesn't change the
   // password there, so set the password again.
-  return createFailure ?? sendPassword(context, write, 'setPassword')
+  return createFailure ?? sendPassword(write, 'setPassword')
 }
 
 /**
@@ -72,18 +64,18 @@ async function createUser(context: WriteContext, write: Write): Promise<WriteFai
  * whether the target has the user afterward. A refusal is no error, since it may never end, and
  * the user can still be created.
  */
-async function copyFromClone(context: WriteContext, write: Write): Promise<boolean> {
-  const { session, cluster, target, credential } = write
-  const from = context.sources.sourceOf(cluster).target
+async function copyFromClone(write: Write): Promise<boolean> {
+  const { sources, session, cluster, target, credential } = write
+  const from = sources.sourceOf(cluster).target
   if (credential.user.type !== 'CU' || from.clusterId === cluster.clusterId) return false
-  const restored = context.sources.restoreSourceOf(cluster)?.users
+  const restored = sources.restoreSourceOf(cluster)?.users
   if (restored && !restored.some((user) => sameUser(user, credential.user))) return false
-  if ((await copyLostUser(context, write, from)) === 'not-sent') return false
+  if ((await copyLostUser(write, from)) === 'not-sent') return false
   const users = await session.listUsers(target)
   if (!lacksUser(users, credential.user)) return true
   if (findUser(users, credential.user) === undefined) return false
   // Only some HSMs have taken the copy. Creating the user on the others could give it two IDs.
-  await copyLostUser(context, write, from)
+  await copyLostUser(write, from)
   return !lacksUser(await session.listUsers(target), credential.user)
 }
 
@@ -92,22 +84,18 @@ async function copyFromClone(context: WriteContext, write: Write): Promise<boole
  * stop the user's creation: CloudHSM CLI may be too old for a copy, and with CMU a copy may need more
  * approvers.
  */
-async function copyLostUser(
-  context: WriteContext,
-  write: Write,
-  from: Target,
-): Promise<WriteFailure | 'not-sent' | null> {
+async function copyLostUser(write: Write, from: Target): Promise<WriteFailure | 'not-sent' | null> {
   // The source's password doesn't matter, and so neither does its Region's lease.
-  const result = await catchExpected(sendCopy(context, write, from, [write.target.region]))
+  const result = await catchExpected(sendCopy(write, from, [write.target.region]))
   if (result === null || result === 'not-sent') return result
   if (!(result instanceof LockstepError)) {
-    warnOfNoCopy(context.family.io, writeError(context.family, write, result).text)
+    warnOfNoCopy(write.family.io, writeError(write, result).text)
     return result
   }
   if (result instanceof HsmFailure) throw result
   const { change, replicate } = await write.session.readQuorum(write.target)
   const lacksApprovers = result.code === 'APPROVAL_NEEDED' && replicate > change
   if (!lacksApprovers && result.code !== 'UTILITY_FAILED') throw result
-  warnOfNoCopy(context.family.io, result.text)
+  warnOfNoCopy(write.family.io, result.text)
   return { kind: 'failed', text: result.text.headline }
 }

@@ -3,13 +3,7 @@
 import { hasRefused, loginRefusedError } from '../../family/logins/login.js'
 import { userRecord } from '../../family/state/document.js'
 import { setOrRestore } from './restore-user.js'
-import {
-  needsApproval,
-  sendCopy,
-  verifyPassword,
-  type Write,
-  type WriteContext,
-} from './write-commands.js'
+import { needsApproval, sendCopy, verifyPassword, type Write } from './write-commands.js'
 import { type RetryPolicy, retryWrite } from './write-retries.js'
 
 /**
@@ -17,25 +11,20 @@ import { type RetryPolicy, retryWrite } from './write-retries.js'
  * @throws {LockstepError} unless the target has accepted a login with it
  */
 export async function givePassword(
-  context: WriteContext,
   subject: Omit<Write, 'session'>,
   policy: RetryPolicy,
 ): Promise<void> {
-  if (await verifyWithoutWrite(context, subject)) return
+  if (await verifyWithoutWrite(subject)) return
   // Usually the admin is logged in already, but not in an undo, or for an HSM that is new.
-  const write = { ...subject, session: await context.admins.logIn(subject.cluster) }
-  if (!(await syncUser(context, write))) await changePassword(context, write, policy)
+  const write = { ...subject, session: await subject.admins.logIn(subject.cluster) }
+  if (!(await syncUser(write))) await changePassword(write, policy)
 }
 
 /** Sets a password, and returns only if the target has then accepted a login with it. */
-export async function changePassword(
-  context: WriteContext,
-  write: Write,
-  policy: RetryPolicy,
-): Promise<void> {
-  const failure = await setOrRestore(context, write)
-  if (failure && (await retryWrite(context, write, failure, policy)) === 'accepted') return
-  const failedLogin = await verifyPassword(context, write, 'verified')
+export async function changePassword(write: Write, policy: RetryPolicy): Promise<void> {
+  const failure = await setOrRestore(write)
+  if (failure && (await retryWrite(write, failure, policy)) === 'accepted') return
+  const failedLogin = await verifyPassword(write, 'verified')
   if (failedLogin) throw loginRefusedError(write.target, write.credential, failedLogin)
 }
 
@@ -43,24 +32,21 @@ export async function changePassword(
  * Tells whether a target has the password already, so that it needs no write. A login confirms
  * that, but is tried only if the goal expects it to succeed.
  */
-async function verifyWithoutWrite(
-  context: WriteContext,
-  subject: Omit<Write, 'session'>,
-): Promise<boolean> {
+async function verifyWithoutWrite(subject: Omit<Write, 'session'>): Promise<boolean> {
   const { goal, cluster, target, credential } = subject
   if (!goal.needsOnlyLogin(target, credential)) return false
   if (hasRefused(cluster, credential, target)) return false
-  return (await verifyPassword(context, subject, 'verified')) === null
+  return (await verifyPassword(subject, 'verified')) === null
 }
 
 /**
  * Copies the user from a verified HSM with `syncUser`, and verifies the password. Returns false
  * if copying isn't safe or didn't bring the password.
  */
-async function syncUser(context: WriteContext, write: Write): Promise<boolean> {
-  const { cluster, credential } = write
-  const from = context.sources.sourceOf(cluster).target
-  if (!context.sources.copiesPasswords || context.ledger.verifiedAt([from]) === null) return false
+async function syncUser(write: Write): Promise<boolean> {
+  const { sources, ledger, cluster, credential } = write
+  const from = sources.sourceOf(cluster).target
+  if (!sources.copiesPasswords || ledger.verifiedAt([from]) === null) return false
   // `syncUser` may report success and copy nothing. If this user was refused here before, don't
   // risk it: each run would add a failed login, until the user is locked.
   if (userRecord(cluster.state.document, cluster.clusterId, credential.user).refused.length > 0)
@@ -68,6 +54,6 @@ async function syncUser(context: WriteContext, write: Write): Promise<boolean> {
   // AWS documents quorum approvals only for `changePswd`, not for `syncUser`.
   if (await needsApproval(write)) return false
   // A run that has taken over in the source's Region may have set another password there.
-  if ((await sendCopy(context, write, from, [cluster.region, from.region])) !== null) return false
-  return (await verifyPassword(context, write, 'verified')) === null
+  if ((await sendCopy(write, from, [cluster.region, from.region])) !== null) return false
+  return (await verifyPassword(write, 'verified')) === null
 }

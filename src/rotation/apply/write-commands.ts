@@ -38,8 +38,8 @@ export interface WriteContext {
   readonly admins: AdminSessions
 }
 
-/** One password for one target, with the session of its admin and the goal of its Region. */
-export interface Write {
+/** One password for one target, with all that it takes to set it. */
+export interface Write extends WriteContext {
   readonly session: HsmSession
   readonly goal: RegionGoal
   readonly cluster: ActiveClusterWithState
@@ -50,14 +50,13 @@ export interface Write {
 /** The utility's answer to a write that it didn't confirm. */
 export type WriteFailure = Exclude<UtilityResult, { kind: 'done' }>
 
-/** Sends the command that sets the password, or that creates the user with it. Returns null for success. */
+/** Sends the command that sets the password, or that creates the user. Returns null for success. */
 export function sendPassword(
-  context: WriteContext,
   write: Write,
   command: 'setPassword' | 'createUser',
 ): Promise<WriteFailure | null> {
   const { session, target, credential } = write
-  return sendCommand(context, write, [target.region], (options) =>
+  return sendCommand(write, [target.region], (options) =>
     session[command](target, credential.user, credential.password, options),
   )
 }
@@ -67,7 +66,6 @@ export function sendPassword(
  * @param regions the Regions whose leases the copy needs
  */
 export async function sendCopy(
-  context: WriteContext,
   write: Write,
   from: Target,
   regions: readonly RegionName[],
@@ -79,11 +77,9 @@ export async function sendCopy(
   const users = await session.listUsers(target)
   if (!canSyncUser(row, users)) return 'not-sent'
   // A copy of a user that this run has created is just as new.
-  const origin = context.createdUsers.originOf(from.clusterId, credential.user) ?? 'copied'
-  if (lacksUser(users, row)) await noteNewUser(context, write, origin)
-  return sendCommand(context, write, regions, (options) =>
-    session.replicate(from, target, row, options),
-  )
+  const origin = write.createdUsers.originOf(from.clusterId, credential.user) ?? 'copied'
+  if (lacksUser(users, row)) await noteNewUser(write, origin)
+  return sendCommand(write, regions, (options) => session.replicate(from, target, row, options))
 }
 
 /**
@@ -92,32 +88,31 @@ export async function sendCopy(
  * @param regions the Regions whose leases the command needs
  */
 export async function sendCommand(
-  context: WriteContext,
   write: Write,
   regions: readonly RegionName[],
   send: (options: WriteOptions) => Promise<UtilityResult>,
 ): Promise<WriteFailure | null> {
-  const { io, clock } = context.family
-  const { target, credential } = write
-  await context.guard.awaitLogout(target.clusterId)
+  const { family, guard, leases, ledger, target, credential } = write
+  const { io, clock } = family
+  await guard.awaitLogout(target.clusterId)
   const subject = { user: formatUser(credential.user), ...locationOf(target) }
   let sentAt: number | undefined
   try {
     const answer = await send({
       beforeSend: async (command, approvedBy = []) => {
-        await context.leases.confirm(regions)
+        await leases.confirm(regions)
         sentAt = clock.now()
-        context.ledger.noteSent(target, credential.user, approvedBy)
+        ledger.noteSent(target, credential.user, approvedBy)
         io.report({ type: 'write', command, ...subject })
       },
     })
-    if (answer.kind === 'unknown') throw writeError(context.family, write, answer)
+    if (answer.kind === 'unknown') throw writeError(write, answer)
     if (answer.kind === 'done') return null
     if (sentAt !== undefined) io.report({ type: 'write-failed', ...subject })
     return answer
   } catch (error) {
     if (sentAt !== undefined) {
-      context.leases.noteInFlightWrite(target.region, sentAt)
+      leases.noteInFlightWrite(target.region, sentAt)
       io.report({ type: 'write-failed', ...subject })
     }
     throw error
@@ -130,32 +125,26 @@ export async function sendCommand(
  *   had the password already.
  */
 export async function verifyPassword(
-  context: WriteContext,
-  { cluster, target, credential }: Omit<Write, 'session'>,
+  { family, guard, createdUsers, cluster, target, credential }: Omit<Write, 'session'>,
   type: 'verified' | 'accepted',
 ): Promise<FailedLogin | null> {
-  const failure = await context.guard.verifyLogin(cluster, target, credential)
+  const failure = await guard.verifyLogin(cluster, target, credential)
   if (failure) return failure
-  context.family.io.report({
-    type,
-    user: formatUser(credential.user),
-    ...locationOf(target),
-  })
-  context.createdUsers.noteLogin(cluster.clusterId, credential.user)
+  family.io.report({ type, user: formatUser(credential.user), ...locationOf(target) })
+  createdUsers.noteLogin(cluster.clusterId, credential.user)
   return null
 }
 
 /** Notes that a cluster is about to get a user, if all its HSMs lack that, or did in the plan. */
 export async function noteNewUser(
-  context: WriteContext,
-  { session, goal, cluster, credential: { user } }: Write,
+  { createdUsers, session, goal, cluster, credential: { user } }: Write,
   origin: Origin,
 ): Promise<void> {
   if (user.type !== 'CU') return
   const isMissing =
     isMissingOnCluster(goal.listings, cluster.clusterId, user) ||
     isMissingOnCluster(await readListings(session, cluster.targets), cluster.clusterId, user)
-  if (isMissing) context.createdUsers.noteAttempt({ goal, cluster, user, origin })
+  if (isMissing) createdUsers.noteAttempt({ goal, cluster, user, origin })
 }
 
 /** Tells whether a quorum must approve a copy to a target. */
@@ -169,8 +158,7 @@ export async function needsApproval({ session, target }: Write): Promise<boolean
  * since the last one may only say that the approval is used up.
  */
 export function writeError(
-  { settings }: FamilyContext,
-  { target, credential }: Write,
+  { family, target, credential }: Write,
   failure: WriteFailure,
   firstFailure = failure,
 ): LockstepError {
@@ -180,7 +168,7 @@ export function writeError(
     return new LockstepError(
       'USER_LOGGED_IN',
       new Message(`${user} is logged in on ${where}`, new Quotation(failure.text)),
-      logoutRemedy(settings, credential),
+      logoutRemedy(family.settings, credential),
     )
   }
   const quotations = [...new Set([firstFailure.text, failure.text])].map(

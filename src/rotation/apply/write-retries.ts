@@ -3,7 +3,6 @@
 
 import { catchExpected } from '../../core/errors/errors.js'
 import { waitFor } from '../../core/io/wait.js'
-import type { FamilyContext } from '../../family/context/family.js'
 import { hasRefused } from '../../family/logins/login.js'
 import { isStopped } from '../../family/regions/condition.js'
 import { isInUseDuringSwitch } from '../../family/regions/region.js'
@@ -19,7 +18,6 @@ import {
   sendPassword,
   verifyPassword,
   type Write,
-  type WriteContext,
   type WriteFailure,
   writeError,
 } from './write-commands.js'
@@ -60,20 +58,19 @@ export function undoRetryPolicy({ window }: RetryPolicy): RetryPolicy {
  * @throws {LockstepError} if neither is so
  */
 export async function retryWrite(
-  context: WriteContext,
   write: Write,
   failure: WriteFailure,
   policy: RetryPolicy,
 ): Promise<'accepted' | 'written'> {
-  await retryPublished(context, write)
+  await retryPublished(write)
   // The target may have the password although the write failed: an application that is logged in
   // blocks even a write that would change nothing.
-  if (probablyHasPassword(write) && (await verifyPassword(context, write, 'accepted')) === null) {
-    if (isRefusedAsLoggedIn(failure) && policy.warnsOfLogin) warnIfNotStopped(context.family, write)
+  if (probablyHasPassword(write) && (await verifyPassword(write, 'accepted')) === null) {
+    if (isRefusedAsLoggedIn(failure) && policy.warnsOfLogin) warnIfNotStopped(write)
     return 'accepted'
   }
-  if (isRefusedAsLoggedIn(failure)) await repeatUntilLogout(context, write, failure)
-  else await repeatOrThrow(context, write, failure, policy.window)
+  if (isRefusedAsLoggedIn(failure)) await repeatUntilLogout(write, failure)
+  else await repeatOrThrow(write, failure, policy.window)
   return 'written'
 }
 
@@ -82,10 +79,7 @@ export async function retryWrite(
  * has left stopped. That run may have set it, and applications that have logged in since would block
  * every write. An accepted login clears the refusal.
  */
-async function retryPublished(
-  { guard }: WriteContext,
-  { goal, cluster, target, credential }: Write,
-): Promise<void> {
+async function retryPublished({ guard, goal, cluster, target, credential }: Write): Promise<void> {
   if (!wasStopped(goal) || !includesCredential(goal.published, credential)) return
   if (!hasRefused(cluster, credential, target)) return
   // An error must not end the stage, since a repetition of the write may still succeed.
@@ -110,10 +104,8 @@ function probablyHasPassword({ goal, cluster, target, credential }: Write): bool
  * Warns that the user is still logged in although `before-change` has run. This is how
  * `repair --restart` finds an application that would block the next rotation.
  */
-function warnIfNotStopped(
-  { settings, io }: FamilyContext,
-  { goal, target, credential }: Write,
-): void {
+function warnIfNotStopped({ family, goal, target, credential }: Write): void {
+  const { settings, io } = family
   if (goal.downtime !== 'stop' || !settings.hooks['before-change']) return
   const message = `${credential.user.name} is still logged in on ${formatTarget(target)} after before-change. That would block a new password.`
   io.report({ type: 'warning', message })
@@ -123,23 +115,19 @@ function warnIfNotStopped(
  * Repeats a write that the HSM has refused because the user is logged in, for up to `wait-for-logout`.
  * @throws {LockstepError} unless a repetition succeeds
  */
-async function repeatUntilLogout(
-  context: WriteContext,
-  write: Write,
-  firstFailure: WriteFailure,
-): Promise<void> {
-  const { family } = context
+async function repeatUntilLogout(write: Write, firstFailure: WriteFailure): Promise<void> {
+  const { family } = write
   let failure: WriteFailure | null = firstFailure
   await waitFor(family, {
     what: `${write.credential.user.name} to log out of ${formatTarget(write.target)}`,
     limitMs: family.settings.waitForLogoutMs,
     pollMs: LOGOUT_POLL_MS,
     isOver: async () => {
-      failure = await setOrRestore(context, write)
+      failure = await setOrRestore(write)
       return !mayBeLoggedIn(failure)
     },
   })
-  if (failure) throw writeError(family, write, failure)
+  if (failure) throw writeError(write, failure)
 }
 
 /**
@@ -150,31 +138,30 @@ async function repeatUntilLogout(
  * @throws {LockstepError} unless a repetition succeeds, and at once for any other failure
  */
 async function repeatOrThrow(
-  context: WriteContext,
   write: Write,
   firstFailure: WriteFailure,
   retryWindow: RetryWindow,
 ): Promise<void> {
   const { session, goal, target, credential } = write
   const { user, password } = credential
-  const { settings, clock } = context.family
+  const { settings, clock } = write.family
   const isAfterBeforeChange =
     user.type === 'CU' && settings.hooks['before-change'] && isStopped(goal)
   const isRepeatable =
     isAfterBeforeChange &&
     firstFailure.kind === 'failed' &&
     !lacksUser(await session.listUsers(target), user)
-  if (!isRepeatable) throw writeError(context.family, write, firstFailure)
+  if (!isRepeatable) throw writeError(write, firstFailure)
 
   retryWindow.endsAt ??= clock.now() + settings.waitForLogoutMs
   const endsAt = Math.min(retryWindow.endsAt, firstFailure.approvedUntil ?? Infinity)
   let failure: WriteFailure | null = firstFailure
-  await waitFor(context.family, {
+  await waitFor(write.family, {
     what: `${formatTarget(target)} to accept the change of ${user.name}`,
     limitMs: endsAt - clock.now(),
     pollMs: LOGOUT_POLL_MS,
     isOver: async () => {
-      failure = await sendCommand(context, write, [target.region], (options) =>
+      failure = await sendCommand(write, [target.region], (options) =>
         session.setPassword(target, user, password, { ...options, reusesApproval: true }),
       )
       return !mayBeLoggedIn(failure)
@@ -184,8 +171,8 @@ async function repeatOrThrow(
   // refusing its password has no undo, so ask for one more approval before leaving it stopped.
   const hasReusedApproval = firstFailure.approvedUntil !== undefined
   if (failure && hasReusedApproval && goal.wasRefusing)
-    failure = await sendPassword(context, write, 'setPassword')
-  if (failure) throw writeError(context.family, write, failure, firstFailure)
+    failure = await sendPassword(write, 'setPassword')
+  if (failure) throw writeError(write, failure, firstFailure)
 }
 
 /**
