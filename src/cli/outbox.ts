@@ -1,6 +1,6 @@
 import type { RegionName } from '../core/ids.js'
 import type { FamilyContext } from '../family/context/family.js'
-import { notify } from '../family/notify/notify.js'
+import { notify } from './notify/notify.js'
 import { drawLines } from './render/lines.js'
 import type { TerminalIo } from './terminal/terminal-io.js'
 import type { NoticeView } from './views/command-result.js'

@@ -2,13 +2,13 @@
 
 import { describe, expect, jest, test } from '@jest/globals'
 import { checkFamilies, checkFamily } from '../../src/check/check-family.js'
+import { severityOf } from '../../src/cli/notify/notify.js'
 import { changeView } from '../../src/cli/views/change-result.js'
 import { renderCheck } from '../../src/cli/views/check.js'
 import { renderResults, resultNotice } from '../../src/cli/views/command-result.js'
 import { renderStatus } from '../../src/cli/views/status.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { failOver } from '../../src/dr/failover/failover.js'
-import { severityOf } from '../../src/family/notify/notify.js'
 import {
   aggregateResults,
   type CommandResult,

@@ -3,13 +3,13 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from '@jest/globals'
 import { checkFamilies, checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
+import { severityOf } from '../../src/cli/notify/notify.js'
 import { changeView } from '../../src/cli/views/change-result.js'
 import { renderPrometheus } from '../../src/cli/views/check-metrics.js'
 import { resultNotice } from '../../src/cli/views/command-result.js'
 import { failOver } from '../../src/dr/failover/failover.js'
 import { Families } from '../../src/family/context/families.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
-import { severityOf } from '../../src/family/notify/notify.js'
 import {
   aggregateResults,
   type CommandResult,

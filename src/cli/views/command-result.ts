@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Step } from '../../core/steps/step.js'
 import { stepsOfWorstFamily } from '../../family/next-step/several-families.js'
-import type { Notice } from '../../family/notify/notify.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import {
   exitCodeFor,
@@ -16,6 +15,7 @@ import {
   JobOverlapError,
   LeaseLostError,
 } from '../../family/state/stored-state.js'
+import type { Notice } from '../notify/notify.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'

@@ -5,8 +5,8 @@ import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import { printable } from '../../core/text/printable.js'
 import { redactAndTruncate } from '../../core/text/redactor.js'
-import type { FamilyContext } from '../context/family.js'
-import type { Receiver } from '../settings/settings.js'
+import type { FamilyContext } from '../../family/context/family.js'
+import type { Receiver } from '../../family/settings/settings.js'
 import { type Delivery, deliver, type Notification } from './deliver.js'
 
 /** What a command wants to tell the receivers. */

@@ -4,10 +4,10 @@ import { parseArn } from '../../aws/arn.js'
 import type { AwsScope } from '../../aws/aws.js'
 import { awsError } from '../../aws/errors.js'
 import { firstLine } from '../../core/text/format.js'
-import type { FamilyContext } from '../context/family.js'
-import type { Outcome } from '../results/command-result.js'
-import { readSource } from '../settings/password-source.js'
-import type { Receiver } from '../settings/settings.js'
+import type { FamilyContext } from '../../family/context/family.js'
+import type { Outcome } from '../../family/results/command-result.js'
+import { readSource } from '../../family/settings/password-source.js'
+import type { Receiver } from '../../family/settings/settings.js'
 
 /** What a receiver gets as JSON. */
 export interface Notification {
