@@ -15,7 +15,7 @@ import { inPhase } from '../core/io/in-phase.js'
 import { rerunStep } from '../core/io/io.js'
 import { withReprompt } from '../core/io/reprompt.js'
 import { formatUser, type HsmUser, type HsmUserRef } from '../core/model/hsm-user.js'
-import { stepAfterFailedWrite } from '../family/next-step/user-steps.js'
+import { stepAfterFailedWrite } from '../family/logins/user-steps.js'
 import type { CommandResult, ResultSummary } from '../family/results/command-result.js'
 import {
   type HsmSession,

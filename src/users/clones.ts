@@ -18,7 +18,7 @@ import { LockstepCommand } from '../core/steps/command.js'
 import type { Secret } from '../core/text/secret.js'
 import { type ClusterSelector, chooseClusters } from '../discovery/choose-clusters.js'
 import type { FamilyContext } from '../family/context/family.js'
-import type { CommandScope } from '../family/next-step/user-steps.js'
+import type { CommandScope } from '../family/logins/user-steps.js'
 import {
   isSecretName,
   type PasswordSource,

@@ -8,9 +8,9 @@ import type { Credential } from '../core/model/password.js'
 import type { Skip } from '../core/model/skip.js'
 import type { Step } from '../core/steps/step.js'
 import type { FamilyContext } from '../family/context/family.js'
+import type { TriedListing } from '../family/logins/user-steps.js'
+import { stepsForUser } from '../family/logins/user-steps.js'
 import { nextStep } from '../family/next-step/next-step.js'
-import type { TriedListing } from '../family/next-step/user-steps.js'
-import { stepsForUser } from '../family/next-step/user-steps.js'
 import { readRegionsWaitingForLost } from '../family/regions/read-family.js'
 import {
   historyOf,

@@ -15,7 +15,7 @@ import {
   stepsForUser,
   userFlagOf,
   verifyStep,
-} from '../family/next-step/user-steps.js'
+} from '../family/logins/user-steps.js'
 import type { PasswordSource } from '../family/settings/password-source.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { HsmFailure, isRefusedAsLoggedIn, readListings } from '../hsm/api/hsm-client.js'

@@ -5,7 +5,7 @@ import { findUser, formatUser, type HsmUserRef } from '../core/model/hsm-user.js
 import type { Credential } from '../core/model/password.js'
 import type { Step } from '../core/steps/step.js'
 import { logIn, loginRefusedError } from '../family/logins/login.js'
-import { type TriedListing, userFlagOf } from '../family/next-step/user-steps.js'
+import { type TriedListing, userFlagOf } from '../family/logins/user-steps.js'
 import type { PasswordSource } from '../family/settings/password-source.js'
 import { indicatesBadPassword, type UserListing } from '../hsm/api/hsm-client.js'
 import { formatTarget, type Target } from '../hsm/api/target.js'

@@ -10,10 +10,10 @@ import { type HsmSession, indicatesBadPassword, readListings } from '../../hsm/a
 import { formatTarget, type Target } from '../../hsm/api/target.js'
 import { isLocked, lockedAdminError } from '../../hsm/users/listed-users.js'
 import type { AdminRefusal } from '../context/admin-passwords.js'
-import { stepForOutdatedAdmin, stepForRefusedAdmin } from '../next-step/user-steps.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 import { describeFailedLogins, quoteFailures } from './login.js'
+import { stepForOutdatedAdmin, stepForRefusedAdmin } from './user-steps.js'
 
 const WRONG_PASSWORD_REMEDY = 'Check the password, since about five failed logins lock the admin.'
 

@@ -8,8 +8,8 @@ import type { Target } from '../../hsm/api/target.js'
 import { chooseUtility } from '../../hsm/client-config/installation.js'
 import type { AdminCluster, AdminPasswords } from '../context/admin-passwords.js'
 import type { FamilyContext } from '../context/family.js'
-import type { CommandScope } from '../next-step/user-steps.js'
 import type { StoredState } from '../state/stored-state.js'
+import type { CommandScope } from './user-steps.js'
 
 /** The command for which an admin logs in. */
 export interface AdminScope extends CommandScope {
