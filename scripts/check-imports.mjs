@@ -26,7 +26,7 @@ const LAYERS = [
     'status',
     'users',
   ],
-  ['discovery'],
+  ['discovery', 'next-step'],
   ['family'],
   ['aws', 'hsm'],
   ['core'],

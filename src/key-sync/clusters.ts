@@ -9,7 +9,6 @@ import type { Credential } from '../core/model/password.js'
 import type { Skip } from '../core/model/skip.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { LoginGuard } from '../family/logins/login-guard.js'
-import { nextStep } from '../family/next-step/next-step.js'
 import { readRegionsWaitingForLost } from '../family/regions/read-family.js'
 import { publishedCredentials, type Region, type RegionsByName } from '../family/regions/region.js'
 import { type ActiveClusterWithState, changeableClusters } from '../family/regions/targets.js'
@@ -20,6 +19,7 @@ import type { RegionState } from '../family/state/document.js'
 import { liveLease } from '../family/state/lease.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { SessionPool } from '../hsm/api/session-pool.js'
+import { nextStep } from '../next-step/next-step.js'
 
 /** A running cluster, with the passwords of the family's users there. */
 export interface ClusterWithCredentials extends ActiveClusterWithState {

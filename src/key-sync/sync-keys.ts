@@ -34,14 +34,14 @@ import {
   reportKeyGaps,
 } from '../family/keys/key-findings.js'
 import { userNamesOf } from '../family/keys/keys.js'
-import { nextStep } from '../family/next-step/next-step.js'
-import { widenFailovers } from '../family/next-step/widen-failovers.js'
 import { readFamily } from '../family/regions/read-family.js'
 import { type RegionsByName, readableRegions } from '../family/regions/region.js'
 import type { CommandResult, Outcome } from '../family/results/command-result.js'
 import { FailedResult, toCommandResult, unchangedResult } from '../family/results/command-result.js'
 import { Findings, needingManualFix, withNextStep } from '../family/results/findings.js'
 import { includedRegions } from '../family/settings/skip.js'
+import { nextStep } from '../next-step/next-step.js'
+import { widenFailovers } from '../next-step/widen-failovers.js'
 import { type KeySyncContext, withKeySyncContext } from './clusters.js'
 import {
   compareInScope,

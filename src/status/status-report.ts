@@ -11,12 +11,12 @@ import { Skip } from '../core/model/skip.js'
 import type { Step } from '../core/steps/step.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
-import { nextStep } from '../family/next-step/next-step.js'
-import { widenFailovers } from '../family/next-step/widen-failovers.js'
 import { type FamilySnapshot, readFamily } from '../family/regions/read-family.js'
 import { type RegionsByName, readableRegions } from '../family/regions/region.js'
 import type { ClusterStatus, Status } from '../family/regions/status.js'
 import { computeStatus } from '../family/regions/status.js'
+import { nextStep } from '../next-step/next-step.js'
+import { widenFailovers } from '../next-step/widen-failovers.js'
 
 /** A family's status, with its one next step. */
 export interface StatusWithStep extends Status {

@@ -10,7 +10,6 @@ import type { Step } from '../core/steps/step.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { TriedListing } from '../family/logins/user-steps.js'
 import { stepsForUser } from '../family/logins/user-steps.js'
-import { nextStep } from '../family/next-step/next-step.js'
 import { readRegionsWaitingForLost } from '../family/regions/read-family.js'
 import {
   historyOf,
@@ -24,6 +23,7 @@ import { desiredGeneration, hasPasswordFor, isKnownCredential } from '../family/
 import type { Target } from '../hsm/api/target.js'
 import type { SyncDestination } from '../hsm/users/copy-rules.js'
 import { canLogIn } from '../hsm/users/listed-users.js'
+import { nextStep } from '../next-step/next-step.js'
 import type { ClonesContext } from './clones.js'
 
 /**

@@ -2,11 +2,11 @@
 
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
 import { formatList } from '../../core/text/format.js'
-import { stepsOfUrgentFamilies } from '../../family/next-step/several-families.js'
 import type { Condition } from '../../family/regions/condition.js'
 import type { Finding, Readiness } from '../../family/results/findings.js'
 import { isAboutKeys, readinessOf } from '../../family/results/findings.js'
 import { formatTargetCount } from '../../hsm/api/target.js'
+import { stepsOfUrgentFamilies } from '../../next-step/several-families.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, problem, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'

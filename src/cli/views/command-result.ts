@@ -2,7 +2,6 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Step } from '../../core/steps/step.js'
-import { stepsOfWorstFamily } from '../../family/next-step/several-families.js'
 import type { CommandResult } from '../../family/results/command-result.js'
 import {
   exitCodeFor,
@@ -15,6 +14,7 @@ import {
   JobOverlapError,
   LeaseLostError,
 } from '../../family/state/stored-state.js'
+import { stepsOfWorstFamily } from '../../next-step/several-families.js'
 import type { Notice } from '../notify/notify.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs, Table } from '../render/blocks.js'

@@ -7,7 +7,6 @@ import { isoTime } from '../../core/io/clock.js'
 import { userName } from '../../core/model/hsm-user.js'
 import { formatList } from '../../core/text/format.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
-import { stepsOfUrgentFamilies } from '../../family/next-step/several-families.js'
 import { isRefusing } from '../../family/regions/condition.js'
 import type {
   GenerationStatus,
@@ -18,6 +17,7 @@ import type {
 import { isColdOutside, STATES_WORST_FIRST } from '../../family/regions/status.js'
 import type { UnfinishedChangeKind } from '../../family/state/document.js'
 import { type OtherRun, seemsDead } from '../../family/state/lease.js'
+import { stepsOfUrgentFamilies } from '../../next-step/several-families.js'
 import type { StatusWithStep } from '../../status/status-report.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs, problem, Table, warnings } from '../render/blocks.js'

@@ -11,7 +11,7 @@ import { failOver } from '../../dr/failover/failover.js'
 import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
 import type { IncidentRecord } from '../../dr/record/record-schema.js'
 import type { FamilyContext } from '../../family/context/family.js'
-import { haveLostDifferentRegions } from '../../family/next-step/widen-failovers.js'
+import { haveLostDifferentRegions } from '../../next-step/widen-failovers.js'
 
 /**
  * Runs `lockstep dr failover`. It prints each running Region's verdict as soon as that is known,

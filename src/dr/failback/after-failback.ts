@@ -1,17 +1,17 @@
 // The advice after a failback that has run, whether it has ended the outage or has paused.
 
 import { LockstepError, type Message } from '../../core/errors/errors.js'
+import { isAboutKeys } from '../../family/results/findings.js'
 import {
   type Advice,
   commandNameOf,
   type FailbackAction,
   withoutAlternative,
   withPrecondition,
-} from '../../family/next-step/advice.js'
-import { adviseRotation, canRotate } from '../../family/next-step/change-advice.js'
-import { chooseAdvice } from '../../family/next-step/choose-advice.js'
-import type { AdviceInputs } from '../../family/next-step/facts.js'
-import { isAboutKeys } from '../../family/results/findings.js'
+} from '../../next-step/advice.js'
+import { adviseRotation, canRotate } from '../../next-step/change-advice.js'
+import { chooseAdvice } from '../../next-step/choose-advice.js'
+import type { AdviceInputs } from '../../next-step/facts.js'
 import type { ChangeResult } from '../../rotation/model/change.js'
 
 /** The largest number of keys that a step names in `--except`. */

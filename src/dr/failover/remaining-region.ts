@@ -13,7 +13,6 @@ import { isoTime } from '../../core/io/clock.js'
 import type { Step } from '../../core/steps/step.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import { countKeys } from '../../family/keys/compare-keys.js'
-import { deliverPasswordStep } from '../../family/next-step/delivery.js'
 import type { Condition } from '../../family/regions/condition.js'
 import {
   CONDITIONS,
@@ -24,6 +23,7 @@ import { startedClusters } from '../../family/regions/targets.js'
 import { type Finding, sortBySeverity } from '../../family/results/findings.js'
 import { isPending } from '../../family/state/history.js'
 import { outagesSinceFailback } from '../../family/state/outages.js'
+import { deliverPasswordStep } from '../../next-step/delivery.js'
 import type { RecoveredRegion } from '../recovery.js'
 import { createClusterSteps } from './start-plan.js'
 

@@ -1,4 +1,4 @@
-import { chooseAdvice } from '../../family/next-step/choose-advice.js'
+import { chooseAdvice } from '../../next-step/choose-advice.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import { failoverStepIfLost } from '../model/remedies.js'
 

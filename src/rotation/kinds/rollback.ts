@@ -2,8 +2,6 @@
 
 import { LockstepError } from '../../core/errors/errors.js'
 import type { Step } from '../../core/steps/step.js'
-import { adviseTypingCurrent } from '../../family/next-step/change-advice.js'
-import { toStep } from '../../family/next-step/to-step.js'
 import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
 import {
   desiredGeneration,
@@ -12,6 +10,8 @@ import {
   lastRotation,
   rollbackTarget,
 } from '../../family/state/history.js'
+import { adviseTypingCurrent } from '../../next-step/change-advice.js'
+import { toStep } from '../../next-step/to-step.js'
 import {
   type ChangeContext,
   type DesiredPasswords,

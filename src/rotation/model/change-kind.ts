@@ -5,9 +5,9 @@ import type { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
 import type { Step } from '../../core/steps/step.js'
-import type { Advice } from '../../family/next-step/advice.js'
-import type { AdviceInputs, RepeatedChange } from '../../family/next-step/facts.js'
 import type { Finding } from '../../family/results/findings.js'
+import type { Advice } from '../../next-step/advice.js'
+import type { AdviceInputs, RepeatedChange } from '../../next-step/facts.js'
 import type { ChangeKindName, ChangeResult } from './change.js'
 import type {
   ChangeContext,

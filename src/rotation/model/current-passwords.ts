@@ -21,8 +21,6 @@ import {
   type FailedLogin,
   hasRefused,
 } from '../../family/logins/login.js'
-import { adviceForDrift } from '../../family/next-step/change-advice.js'
-import { toStep } from '../../family/next-step/to-step.js'
 import { driftedCredentials, publishedCredentials } from '../../family/regions/region.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import {
@@ -36,6 +34,8 @@ import { rulesOfLastDecision } from '../../family/state/decisions.js'
 import type { Generation } from '../../family/state/document.js'
 import { desiredGeneration, generationById, hasCredential } from '../../family/state/history.js'
 import { isLockedEverywhere } from '../../hsm/users/listed-users.js'
+import { adviceForDrift } from '../../next-step/change-advice.js'
+import { toStep } from '../../next-step/to-step.js'
 import {
   type ChangeContext,
   type GivenPasswords,

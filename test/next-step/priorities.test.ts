@@ -2,16 +2,16 @@
 // problems. The test shows that the lesser one has a step of its own, and that the other displaces it.
 
 import { expect, test } from '@jest/globals'
-import { Skip } from '../../../src/core/model/skip.js'
-import { ExternalCommand } from '../../../src/core/steps/command.js'
-import type { RequiredChange, Step } from '../../../src/core/steps/step.js'
-import type { RunFacts } from '../../../src/family/next-step/facts.js'
-import { nextStep } from '../../../src/family/next-step/next-step.js'
-import { readRegionsWaitingForLost } from '../../../src/family/regions/read-family.js'
-import { commandsIn } from '../../assertions/screens.js'
-import { AP, C, EU, US, USER } from '../../world/layout.js'
-import { failOverOne } from '../../world/recovery.js'
-import { rotatedWorld, type World } from '../../world/world.js'
+import { Skip } from '../../src/core/model/skip.js'
+import { ExternalCommand } from '../../src/core/steps/command.js'
+import type { RequiredChange, Step } from '../../src/core/steps/step.js'
+import { readRegionsWaitingForLost } from '../../src/family/regions/read-family.js'
+import type { RunFacts } from '../../src/next-step/facts.js'
+import { nextStep } from '../../src/next-step/next-step.js'
+import { commandsIn } from '../assertions/screens.js'
+import { AP, C, EU, US, USER } from '../world/layout.js'
+import { failOverOne } from '../world/recovery.js'
+import { rotatedWorld, type World } from '../world/world.js'
 
 const DAY_MS = 86_400_000
 

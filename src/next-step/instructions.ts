@@ -1,6 +1,6 @@
 // The sentences of a family's next step. Nothing here decides what to do.
 
-import { formatList, uncapitalize } from '../../core/text/format.js'
+import { formatList, uncapitalize } from '../core/text/format.js'
 
 const CHECK_NETWORK = "No Region answers, so check this host's network and HTTPS_PROXY first."
 const TYPE_SECRETS_PASSWORD = 'If you have changed the secret on purpose, type its password:'

@@ -2,26 +2,30 @@
 // null if the family doesn't have its problem. One that begins with `advise` builds the advice that
 // its caller has chosen.
 
-import { type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
-import { Skip } from '../../core/model/skip.js'
-import { isLockedEverywhere } from '../../hsm/users/listed-users.js'
-import { CONDITIONS, conditionOf, isRefusing } from '../regions/condition.js'
-import type { Region } from '../regions/region.js'
-import { driftedCredentials, publishedAnywhere, publishedCredentials } from '../regions/region.js'
-import type { RegionStatus } from '../regions/status.js'
+import { type HsmUserRef, sameUser } from '../core/model/hsm-user.js'
+import { Skip } from '../core/model/skip.js'
+import { CONDITIONS, conditionOf, isRefusing } from '../family/regions/condition.js'
+import type { Region } from '../family/regions/region.js'
+import {
+  driftedCredentials,
+  publishedAnywhere,
+  publishedCredentials,
+} from '../family/regions/region.js'
+import type { RegionStatus } from '../family/regions/status.js'
 import {
   appIdentitiesOf,
   credentialFor,
   credentialsOf,
   hasAllCredentials,
   identitiesWithoutPassword,
-} from '../secrets/credentials.js'
+} from '../family/secrets/credentials.js'
 import {
   awaitsDecidedChange,
   desiredGeneration,
   isUnfinished,
   rollbackToSuggest,
-} from '../state/history.js'
+} from '../family/state/history.js'
+import { isLockedEverywhere } from '../hsm/users/listed-users.js'
 import {
   type Advice,
   type ChangeAction,

@@ -1,25 +1,25 @@
 // The facts from which a family's next step is chosen.
 
-import type { LockstepError } from '../../core/errors/errors.js'
-import type { RegionName } from '../../core/ids.js'
-import type { Cluster } from '../../core/model/cluster.js'
-import type { HsmUserRef } from '../../core/model/hsm-user.js'
-import type { Skip } from '../../core/model/skip.js'
-import type { RequiredChange, Step } from '../../core/steps/step.js'
-import type { FamilyContext } from '../context/family.js'
-import type { ObservationsByRegion } from '../regions/condition.js'
-import { CONDITIONS, isRefusing } from '../regions/condition.js'
-import { formerSecretsOf } from '../regions/former-secrets.js'
+import type { LockstepError } from '../core/errors/errors.js'
+import type { RegionName } from '../core/ids.js'
+import type { Cluster } from '../core/model/cluster.js'
+import type { HsmUserRef } from '../core/model/hsm-user.js'
+import type { Skip } from '../core/model/skip.js'
+import type { RequiredChange, Step } from '../core/steps/step.js'
+import type { FamilyContext } from '../family/context/family.js'
+import type { ObservationsByRegion } from '../family/regions/condition.js'
+import { CONDITIONS, isRefusing } from '../family/regions/condition.js'
+import { formerSecretsOf } from '../family/regions/former-secrets.js'
 import {
   historyOf,
   lostRegions,
   type Region,
   type RegionsByName,
   readableRegions,
-} from '../regions/region.js'
-import { computeStatus, regionsWhere, type Status } from '../regions/status.js'
-import type { History } from '../state/history.js'
-import { liveLease, pidOfOtherRun } from '../state/lease.js'
+} from '../family/regions/region.js'
+import { computeStatus, regionsWhere, type Status } from '../family/regions/status.js'
+import type { History } from '../family/state/history.js'
+import { liveLease, pidOfOtherRun } from '../family/state/lease.js'
 import type { FailbackAction } from './advice.js'
 
 /** What a command has found out beyond the family's states and secrets. */

@@ -1,9 +1,9 @@
 // Advice is a next step as data: what to do, why, and what must happen first. choose-advice.ts
 // chooses it, and to-step.ts then turns it into a sentence and a command.
 
-import type { HsmUserRef } from '../../core/model/hsm-user.js'
-import { type AnyCommand, type CommandName, LockstepCommand } from '../../core/steps/command.js'
-import type { Step } from '../../core/steps/step.js'
+import type { HsmUserRef } from '../core/model/hsm-user.js'
+import { type AnyCommand, type CommandName, LockstepCommand } from '../core/steps/command.js'
+import type { Step } from '../core/steps/step.js'
 import type { Precondition, Reason } from './instructions.js'
 
 /** What a person should do next about one family. */

@@ -1,7 +1,7 @@
 // The advice for a family that is failed over. It all leads to the failback.
 
-import { DESIRED_HSMS } from '../../core/model/cluster-health.js'
-import { isColdOutside } from '../regions/status.js'
+import { DESIRED_HSMS } from '../core/model/cluster-health.js'
+import { isColdOutside } from '../family/regions/status.js'
 import { type Advice, type ChangeAdvice, withAlternative } from './advice.js'
 import {
   adviceForDrift,

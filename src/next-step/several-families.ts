@@ -3,11 +3,11 @@
 // of an error. So this file only selects steps, and says which families they're for.
 
 import { isDeepStrictEqual } from 'node:util'
-import { distinctBy, groupBy } from '../../core/collections.js'
-import { type CommandName, LockstepCommand } from '../../core/steps/command.js'
-import { type Step, stepLines } from '../../core/steps/step.js'
-import { uncapitalize } from '../../core/text/format.js'
-import { CONDITIONS, type Condition } from '../regions/condition.js'
+import { distinctBy, groupBy } from '../core/collections.js'
+import { type CommandName, LockstepCommand } from '../core/steps/command.js'
+import { type Step, stepLines } from '../core/steps/step.js'
+import { uncapitalize } from '../core/text/format.js'
+import { CONDITIONS, type Condition } from '../family/regions/condition.js'
 import { FailoverCommand, type FamilyStep } from './widen-failovers.js'
 
 /**

@@ -1,9 +1,13 @@
 // The advice after a failover. The Regions that work have the traffic now, so it names another
 // change only if a failover can't help.
 
-import { isColdOutside } from '../regions/status.js'
-import { credentialsOf, hasAllCredentials, verifiedCredentials } from '../secrets/credentials.js'
-import { desiredGeneration } from '../state/history.js'
+import { isColdOutside } from '../family/regions/status.js'
+import {
+  credentialsOf,
+  hasAllCredentials,
+  verifiedCredentials,
+} from '../family/secrets/credentials.js'
+import { desiredGeneration } from '../family/state/history.js'
 import { type Advice, type FailoverAction, remedyThen } from './advice.js'
 import {
   adviceForDrift,

@@ -1,8 +1,8 @@
-import type { LockstepCommand } from '../../core/steps/command.js'
-import type { Step } from '../../core/steps/step.js'
-import { formatList } from '../../core/text/format.js'
-import type { FamilyContext } from '../context/family.js'
-import type { Status } from '../regions/status.js'
+import type { LockstepCommand } from '../core/steps/command.js'
+import type { Step } from '../core/steps/step.js'
+import { formatList } from '../core/text/format.js'
+import type { FamilyContext } from '../family/context/family.js'
+import type { Status } from '../family/regions/status.js'
 
 /**
  * Returns the `password get` step after a change, if the family has neither a secret nor an

@@ -1,14 +1,14 @@
 // Promise 9: while a Region may be down, no step leads to stopping another one.
 import { expect, test } from '@jest/globals'
-import { checkFamily } from '../../../src/check/check-family.js'
-import { renderPlan } from '../../../src/cli/views/plan.js'
-import { readStatus } from '../../../src/status/status-report.js'
-import { errorOf } from '../../assertions/errors.js'
-import { again, commandsIn, expectScreen, stepText, textOf } from '../../assertions/screens.js'
-import { skipping } from '../../harness/skip.js'
-import { type ChangeName, change } from '../../world/changes.js'
-import { A, AP, EU, US, USER } from '../../world/layout.js'
-import { rotatedWorld, World } from '../../world/world.js'
+import { checkFamily } from '../../src/check/check-family.js'
+import { renderPlan } from '../../src/cli/views/plan.js'
+import { readStatus } from '../../src/status/status-report.js'
+import { errorOf } from '../assertions/errors.js'
+import { again, commandsIn, expectScreen, stepText, textOf } from '../assertions/screens.js'
+import { skipping } from '../harness/skip.js'
+import { type ChangeName, change } from '../world/changes.js'
+import { A, AP, EU, US, USER } from '../world/layout.js'
+import { rotatedWorld, World } from '../world/world.js'
 
 const FAILOVER = `lockstep dr failover payments --lost ${US}`
 

@@ -5,14 +5,14 @@
 // Each family chooses its step before it knows of the others, so that step names the family. Once a
 // command has all results, `widenFailovers` replaces the name with `--all` if that is safe.
 
-import type { RegionName } from '../../core/ids.js'
-import { type FlagValues, LockstepCommand } from '../../core/steps/command.js'
-import { type Step, stepLines } from '../../core/steps/step.js'
-import { formatList } from '../../core/text/format.js'
-import type { FamilyContext } from '../context/family.js'
-import { FailedResult } from '../results/command-result.js'
-import type { Finding } from '../results/findings.js'
-import { currentOutage } from '../state/outages.js'
+import type { RegionName } from '../core/ids.js'
+import { type FlagValues, LockstepCommand } from '../core/steps/command.js'
+import { type Step, stepLines } from '../core/steps/step.js'
+import { formatList } from '../core/text/format.js'
+import type { FamilyContext } from '../family/context/family.js'
+import { FailedResult } from '../family/results/command-result.js'
+import type { Finding } from '../family/results/findings.js'
+import { currentOutage } from '../family/state/outages.js'
 import type { FailoverAction } from './advice.js'
 
 /** A family's name with its next step. */

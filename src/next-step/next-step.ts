@@ -3,10 +3,10 @@
 //
 // The steps in user-steps.ts and delivery.ts don't compete with any others, so they need no advice.
 
-import type { Skip } from '../../core/model/skip.js'
-import type { Step } from '../../core/steps/step.js'
-import type { FamilyContext } from '../context/family.js'
-import type { RegionsByName } from '../regions/region.js'
+import type { Skip } from '../core/model/skip.js'
+import type { Step } from '../core/steps/step.js'
+import type { FamilyContext } from '../family/context/family.js'
+import type { RegionsByName } from '../family/regions/region.js'
 import { chooseAdvice } from './choose-advice.js'
 import { adviceInputs, type RunFacts } from './facts.js'
 import { toStep } from './to-step.js'

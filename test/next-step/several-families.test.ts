@@ -1,17 +1,17 @@
 // Each situation is made in a world of its own, and the results of several are rendered together.
 
 import { describe, expect, test } from '@jest/globals'
-import { checkFamily } from '../../../src/check/check-family.js'
-import { renderCheck } from '../../../src/cli/views/check.js'
-import { renderStatus } from '../../../src/cli/views/status.js'
-import { getOrCreate } from '../../../src/core/collections.js'
-import { stepsOfWorstFamily } from '../../../src/family/next-step/several-families.js'
-import { readStatus } from '../../../src/status/status-report.js'
-import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
-import { skipping } from '../../harness/skip.js'
-import { AP, C, EU, FIRST_PASSWORD, US, USER } from '../../world/layout.js'
-import { failOverOne } from '../../world/recovery.js'
-import { rotatedWorld, type World } from '../../world/world.js'
+import { checkFamily } from '../../src/check/check-family.js'
+import { renderCheck } from '../../src/cli/views/check.js'
+import { renderStatus } from '../../src/cli/views/status.js'
+import { getOrCreate } from '../../src/core/collections.js'
+import { stepsOfWorstFamily } from '../../src/next-step/several-families.js'
+import { readStatus } from '../../src/status/status-report.js'
+import { commandsIn, expectScreen, textOf } from '../assertions/screens.js'
+import { skipping } from '../harness/skip.js'
+import { AP, C, EU, FIRST_PASSWORD, US, USER } from '../world/layout.js'
+import { failOverOne } from '../world/recovery.js'
+import { rotatedWorld, type World } from '../world/world.js'
 
 const DAY_MS = 86_400_000
 const WARM = [{ region: EU, hsms: 1 }]

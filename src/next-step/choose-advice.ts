@@ -4,10 +4,10 @@
 //
 // A function whose name begins with `adviceFor` returns null if it has nothing to advise.
 
-import type { RegionName } from '../../core/ids.js'
-import type { RequiredChange } from '../../core/steps/step.js'
-import { isColdOutside, regionsWhere } from '../regions/status.js'
-import { findColdRegionToStart } from '../settings/settings.js'
+import type { RegionName } from '../core/ids.js'
+import type { RequiredChange } from '../core/steps/step.js'
+import { isColdOutside, regionsWhere } from '../family/regions/status.js'
+import { findColdRegionToStart } from '../family/settings/settings.js'
 import {
   type Advice,
   type ChangeAdvice,

@@ -1,9 +1,9 @@
 // Turns advice into the sentence and the command that a person sees.
 
-import type { HsmUserRef } from '../../core/model/hsm-user.js'
-import type { AnyCommand, LockstepCommand } from '../../core/steps/command.js'
-import type { Step } from '../../core/steps/step.js'
-import type { FamilyContext } from '../context/family.js'
+import type { HsmUserRef } from '../core/model/hsm-user.js'
+import type { AnyCommand, LockstepCommand } from '../core/steps/command.js'
+import type { Step } from '../core/steps/step.js'
+import type { FamilyContext } from '../family/context/family.js'
 import type { Action, Advice, ChangeAction } from './advice.js'
 import { formatInstruction } from './instructions.js'
 import { failoverCommand } from './widen-failovers.js'
