@@ -1,4 +1,4 @@
-import type { KeySyncResult } from '../../src/key-sync/sync-keys.js'
+import type { KeySyncResult } from '../../src/key-sync/sync-result.js'
 import type { ListedKey } from '../../src/simulator/hsm/key.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'

@@ -6,7 +6,7 @@ import { keyPlanHeadline, renderKeyPlan } from '../../cli/views/keys.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import { failBack } from '../../dr/failback/failback.js'
 import type { IncidentRecord } from '../../dr/record/record-schema.js'
-import type { KeySyncResult } from '../../key-sync/sync-keys.js'
+import type { KeySyncResult } from '../../key-sync/sync-result.js'
 
 /** Runs `lockstep dr failback`. Its JSON output is the incident record. */
 export default class DrFailback extends ChangeCommand {

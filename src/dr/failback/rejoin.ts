@@ -34,14 +34,9 @@ import {
   knownExceptValues,
   requireExceptedExist,
 } from '../../key-sync/compare.js'
-import {
-  confirmAndSync,
-  isKeySynced,
-  type KeySyncPlan,
-  type KeySyncResult,
-  planKeySync,
-  type SyncedKey,
-} from '../../key-sync/sync-keys.js'
+import { confirmAndSync } from '../../key-sync/sync-keys.js'
+import { type KeySyncPlan, planKeySync } from '../../key-sync/sync-plan.js'
+import { isKeySynced, type KeySyncResult, type SyncedKey } from '../../key-sync/sync-result.js'
 import type {
   RegionSnapshot,
   RejoinContext,
