@@ -26,7 +26,7 @@ afterEach(() => {
 })
 
 describe('password get', () => {
-  const generation = newGeneration([LOGIN], 'given', 0)
+  const generation = newGeneration([LOGIN], 'given', 0, '3fa9c1d2')
   const stateText = formatState({ ...emptyState(), generations: [generation] })
 
   test('a hook gets its own password from a file: state, in a private file without a newline', async () => {

@@ -37,7 +37,7 @@ afterEach(() => {
 })
 
 describe('password get', () => {
-  const generation = newGeneration([CREDENTIAL], 'given', 0)
+  const generation = newGeneration([CREDENTIAL], 'given', 0, '3fa9c1d2')
   const stateText = formatState({ ...emptyState(), generations: [generation] })
 
   test("a command gets the password on stdin, and the user's name", async () => {

@@ -38,8 +38,12 @@ test.each([
 })
 
 test('a seed gives the same scenario each time', async () => {
-  for (const seed of TEST_ALL ? [1, 2, 3] : [1])
-    expect(await playScenario(seed)).toEqual(await playScenario(seed))
+  // In scenario 23, two decisions have the same time, so their generations' IDs break the tie.
+  const first = await playScenario(23)
+  for (let repeats = TEST_ALL ? 9 : 1; repeats > 0; repeats--)
+    expect(await playScenario(23)).toEqual(first)
+  if (TEST_ALL)
+    for (const seed of [1, 2, 3]) expect(await playScenario(seed)).toEqual(await playScenario(seed))
 })
 
 test('the README has a row for each exception that the checker makes, and for no other', () => {

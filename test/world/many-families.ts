@@ -53,6 +53,7 @@ export function manyFamilies(clustersOf: Record<string, number[]>, layout: Layou
       const services = {
         aws: worldFamily.aws,
         clock: worldFamily.clock,
+        randomId: worldFamily.randomId,
         runShell: worldFamily.runCommand.bind(worldFamily),
       }
       const neighbors = familyNames.filter((other) => other !== name).map(settingsOf)

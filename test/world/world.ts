@@ -9,6 +9,7 @@ import {
   type ShellOptions,
   type ShellResult,
 } from '../../src/core/os/shell.js'
+import { sha256Hex } from '../../src/core/sha256.js'
 import type { UntrustedText } from '../../src/core/text/printable.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { type FamilyContext, openFamily } from '../../src/family/context/family.js'
@@ -82,6 +83,7 @@ export class World {
   readonly #passwordsByCommand = new Map<string, Secret>()
   /** A cache of the states by their JSON text, since the checker reads each many times. */
   readonly #parsedStates = new Map<string, Stored<RegionState> | null>()
+  #idCount = 0
 
   /**
    * Creates the HSMs and secrets of a layout, and starts its applications if it has hooks.
@@ -112,6 +114,7 @@ export class World {
       services: {
         aws: this.cloud.open(process),
         clock: process,
+        randomId: () => this.#nextId(),
         openClient: async ({ utility }) => this.#openClient(process, utility),
         runShell: (line, shellOptions) => this.#runShell(process, line, shellOptions),
       },
@@ -255,6 +258,15 @@ export class World {
       }
     }
     return copy
+  }
+
+  /**
+   * Returns the digits of a generation's ID. IDs break ties between decisions, so every world gives the
+   * same ones. They're hashed, so that the later of two isn't always the greater.
+   */
+  #nextId(): string {
+    this.#idCount += 1
+    return sha256Hex(String(this.#idCount)).slice(0, 8)
   }
 
   /** The credentials that applications begin with, one for each secret. */

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { dirname } from 'node:path'
 import { type Aws, type AwsScope, scopeKey } from '../../aws/aws.js'
 import { describeClusters } from '../../aws/cloudhsm.js'
@@ -46,6 +47,7 @@ import { FamilyStates } from './states.js'
 interface FamilyServices {
   readonly aws: Aws
   readonly clock: Clock
+  readonly randomId: () => string
   readonly openClient: typeof openClient
   readonly runShell: typeof runShell
 }
@@ -107,6 +109,8 @@ export function openFamily(
 export class FamilyContext {
   readonly aws: Aws
   readonly clock: Clock
+  /** Returns eight random hexadecimal digits, for a generation's ID. */
+  readonly randomId: () => string
   /**
    * The family as `rotate admin` sees it: the same clusters, with the two admins as `users` and
    * `admin-state` as `state`. Null if the family has no `admin-state`.
@@ -127,6 +131,7 @@ export class FamilyContext {
   ) {
     this.aws = options.services?.aws ?? openAws(io)
     this.clock = options.services?.clock ?? systemClock
+    this.randomId = options.services?.randomId ?? (() => randomBytes(4).toString('hex'))
     const { name, members } = settings
     const { adminPasswords: flags = [], adminLoginCache } = options
     const readers = { ...this.#readers, init: this.command('init') }

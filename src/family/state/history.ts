@@ -1,6 +1,5 @@
 // Rules about a state's generations (sets of passwords) and decisions (which set was chosen).
 
-import { randomBytes } from 'node:crypto'
 import type { ClusterId } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import { canonicalUser, type HsmUserRef } from '../../core/model/hsm-user.js'
@@ -177,15 +176,17 @@ export function wasVerified(
 /**
  * Makes a generation with an ID such as `20261202-3fa9c1d2`: the date and random digits, which
  * reveal nothing about the passwords.
+ * @param randomId a new result of the family's `randomId`
  */
 export function newGeneration(
   credentials: readonly Credential[],
   origin: 'given' | 'generated',
   now: number,
+  randomId: string,
 ): Generation {
   const createdAt = isoTime(now)
   return {
-    id: `${createdAt.slice(0, 10).replaceAll('-', '')}-${randomBytes(4).toString('hex')}`,
+    id: `${createdAt.slice(0, 10).replaceAll('-', '')}-${randomId}`,
     createdAt,
     passwords: Object.fromEntries(
       credentials.map(({ user, password }) => [canonicalUser(user), password]),
@@ -202,8 +203,9 @@ export function adoptedGeneration(
   history: History,
   credentials: readonly Credential[],
   now: number,
+  randomId: string,
 ): Generation {
-  const generation = newGeneration(credentials, 'given', now)
+  const generation = newGeneration(credentials, 'given', now, randomId)
   // A generation has only one age. So if its oldest password is replaced by hand, the others still
   // count as that old, which at worst makes the next rotation early.
   const times = history.generations

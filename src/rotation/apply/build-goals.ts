@@ -182,14 +182,14 @@ async function tryLogins(
  * count as known, and a rollback would replace it without asking.
  */
 function withOriginalPasswords(
-  { family: { settings, clock } }: LeasedPlan,
+  { family: { settings, clock, randomId } }: LeasedPlan,
   { region, clusters }: RegionPlan,
   { credentials, isAccepted }: PublishedLogins,
   history: History,
 ): History {
   if (!isAccepted || clusters.length === 0 || generationWith(history, credentials)) return history
   if (driftedCredentials(settings, region, history).length > 0) return history
-  return withGeneration(history, adoptedGeneration(history, credentials, clock.now()))
+  return withGeneration(history, adoptedGeneration(history, credentials, clock.now(), randomId()))
 }
 
 function buildGoal(

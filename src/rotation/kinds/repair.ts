@@ -175,7 +175,8 @@ function choosePasswords(context: ChangeContext, givenPasswords: GivenPasswords)
   if (credentials.length === 0) return nothingToSet(context)
   const history = storedHistory(context)
   const stored = generationWith(history, credentials)
-  const generation = stored ?? adoptedGeneration(history, credentials, context.family.clock.now())
+  const { clock, randomId } = context.family
+  const generation = stored ?? adoptedGeneration(history, credentials, clock.now(), randomId())
   // This adds no decision if the generation is the desired one already.
   const newHistory = withCallerDecision(context, history, generation, { kind: 'adopt' })
   return desiredEverywhere(context, newHistory, stored ? undefined : generation)

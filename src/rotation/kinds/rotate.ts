@@ -177,7 +177,7 @@ function choosePasswords(
   givenPasswords: GivenPasswords,
   confirmed: readonly Credential[],
 ): DesiredPasswords {
-  const { settings, clock } = context.family
+  const { settings, clock, randomId } = context.family
   const current = credentialsInUse(context, givenPasswords.current)
   let history = storedHistory(context)
 
@@ -185,7 +185,9 @@ function choosePasswords(
   // a leak. Then there is no rollback, which would restore the leaked password.
   const isStored = current.every((credential) => isKnownCredential(history, credential))
   const adopted =
-    confirmed.length > 0 ? adoptedGeneration(history, confirmed, clock.now()) : undefined
+    confirmed.length > 0
+      ? adoptedGeneration(history, confirmed, clock.now(), randomId())
+      : undefined
   const previous = isStored ? generationInUse(context) : adopted
   if (adopted) history = withCallerDecision(context, history, adopted, { kind: 'adopt' })
 
@@ -199,6 +201,7 @@ function choosePasswords(
     credentials,
     givenCredentials.length > 0 ? 'given' : 'generated',
     clock.now(),
+    randomId(),
   )
   const { skip } = context.request
   const skipped = settings.alternate ? [...skip.regions, ...skip.hsms] : []

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { ClusterId } from '../../../src/core/ids.js'
 import { isoTime } from '../../../src/core/io/clock.js'
+import { sha256Hex } from '../../../src/core/sha256.js'
 import { UntrustedText } from '../../../src/core/text/printable.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import {
@@ -24,7 +25,12 @@ const user = { type: 'CU', name: 'App' } as const
 const password = new Secret('some-password')
 
 function rotate(state: RegionState, now = NOW): RegionState {
-  const generation = newGeneration([{ user, password }], 'generated', now)
+  const generation = newGeneration(
+    [{ user, password }],
+    'generated',
+    now,
+    sha256Hex(String(now)).slice(0, 8),
+  )
   return {
     ...state,
     ...withDecision(state, generation, { kind: 'rotate', by: new UntrustedText('alice') }, now),
