@@ -11,7 +11,18 @@ import { errorOf } from '../assertions/errors.js'
 import { commandsIn, expectScreen, stepText, textOf } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
 import { callNumbers, TWO_REGIONS } from '../world/each-call.js'
-import { ADMIN_SECRET, AP, B, EU, INACTIVE, type Layout, STATE, US, USER } from '../world/layout.js'
+import {
+  ADMIN_SECRET,
+  AP,
+  B,
+  EU,
+  FIRST_PASSWORD,
+  INACTIVE,
+  type Layout,
+  STATE,
+  US,
+  USER,
+} from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 import { asFamilies, failOverOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
@@ -285,6 +296,26 @@ describe('keys sync', () => {
       [...hsm.keys.values()].flatMap((key) => key.sharedWith),
     )
     expect(shares).toEqual(world.hsms.all.map(() => [INACTIVE, INACTIVE]))
+  })
+
+  test("a share fails while a login hides that one HSM refuses the key's owner, and succeeds once that is mended", async () => {
+    const world = await withNewKeys(EU, {
+      alternate: true,
+      clusters: [US, EU].map((region) => ({ region, hsms: 2 })),
+      switches: { cliLoginRefusedByOne: 'success' },
+    })
+    const hsmId = world.hsms.in(EU)[1]?.hsmId
+    world.hsms.setPassword(USER, new Secret('chosen-by-hand'), hsmId)
+    expect((await sync(world, { from: [EU] })).outcome).toBe('partial')
+    world.hsms.setPassword(USER, FIRST_PASSWORD, hsmId)
+    expect((await sync(world, { from: [EU] })).outcome).toBe('done')
+    const shares = world.hsms
+      .in(EU)
+      .map(({ hsm }) => [...hsm.keys.values()].flatMap((key) => key.sharedWith))
+    expect(shares).toEqual([
+      [INACTIVE, INACTIVE],
+      [INACTIVE, INACTIVE],
+    ])
   })
 
   test("a copy that can't be shared isn't done", async () => {

@@ -106,6 +106,18 @@ describe.each(UTILITIES)('with %s', (utility) => {
     expect(workingRegions(world)).toEqual(ALL)
   })
 
+  test("a Region that refuses the password in an added user's secret stays stopped if its stage fails", async () => {
+    const world = await withAddedUser({ utility })
+    world.overwriteSecret(US, BY_HAND, ADDED)
+    world.calls.at({ name: 'setPassword', region: US, user: ADDED }, 'deny', 'always')
+    expect(await world.change('repair', giving(world))).toMatchObject({
+      outcome: 'paused',
+      stopped: [US],
+      undone: [],
+    })
+    expect(workingRegions(world)).toEqual([EU, AP])
+  })
+
   test('before the repair, a failover serves the known user, and names the added one', async () => {
     const world = await withAddedUser({ utility })
     world.hsms.lock(USER, EU)

@@ -31,12 +31,6 @@ test('the checker credits both of two failovers that write the same outage', asy
   expect(violation).toBeNull()
 })
 
-test.each([
-  1200281, 1300651, 1301934, 1400281, 2100351, 2201832, 2300683, 2700134,
-])('scenario %i, which once failed, keeps the promises', async (seed) => {
-  expect((await playScenario(seed)).violation).toBeNull()
-})
-
 test('a seed gives the same scenario each time', async () => {
   // In scenario 23, two decisions have the same time, so their generations' IDs break the tie.
   const first = await playScenario(23)

@@ -152,6 +152,21 @@ describe('dr failback', () => {
     expect(world.hooks).toEqual([])
   })
 
+  test('a failback asks for the password if one was set by hand in a Region that has only backups', async () => {
+    const world = await rotatedWorld({ clusters: TWO_BY_TWO, backupRegions: [AP] })
+    await failOverFromSource(world)
+    const byHand = new Secret('chosen-by-hand')
+    world.overwriteSecret(AP, byHand)
+    const { code, message } = await errorOf(failBackToSource(world))
+    expect(code).toBe('PASSWORD_UNKNOWN')
+    expect(message).toContain(AP)
+    const currentPasswords = [{ user: USER, source: world.sourceOf(byHand) }]
+    const flags = { confirm: world.confirm, currentPasswords }
+    expect((await world.run((family) => failBackOne(family, flags))).returned).toEqual([US])
+    expect(world.hsms.accept(USER, byHand, US)).toBe(true)
+    expect(world.acceptsPublished(EU)).toBe(true)
+  })
+
   test('a failback repairs a pending Region that refuses its password', async () => {
     const world = await rotatedWorld({ hooks: true })
     await world.change('rotate', { pauseBefore: EU })

@@ -130,6 +130,19 @@ describe('dr failover --start', () => {
     expect(world.hsms.in(B).length).toBe(2)
   })
 
+  test("says that a Region's running cluster works, although CreateHsm gets no answer for its cold one", async () => {
+    const world = await rotatedWorld({
+      ...COLD,
+      clusters: [...(COLD.clusters ?? []), { region: EU, hsms: 2, certificate: 'absent' }],
+    })
+    world.calls.at({ name: 'CreateHsm' }, 'drop-late')
+    expect(await startFailover(world).result()).toMatchObject({
+      outcome: 'partial',
+      error: { code: 'AWS_UNREACHABLE' },
+      regions: [{ region: EU, works: true }],
+    })
+  })
+
   test('goes on with one HSM if AWS denies the second', async () => {
     const world = await rotatedWorld(COLD)
     world.calls.at({ name: 'CreateHsm' }, 'deny', 2)

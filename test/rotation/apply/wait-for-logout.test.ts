@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
+import { failBackToSource, failOverFromSource } from '../../dr/outage-steps.js'
 import { A, B, EU, FIRST_PASSWORD, INACTIVE, type Layout, US, USER } from '../../world/layout.js'
 import { rotatedWorld, World } from '../../world/world.js'
 
@@ -180,6 +181,26 @@ describe('a change that fails on only some HSMs', () => {
     world.applications.start(US, world.published(US))
     expect((await world.change('repair')).outcome).toBe('done')
     expect(world.applicationsWork(US)).toBe(true)
+    expect(waitsOf(world)).toHaveLength(1)
+  })
+
+  test.each([2, 3])('is repeated in a failback, on a cluster of %i HSMs', async (hsms) => {
+    const clusters = [US, EU].map((region) => ({ region, hsms }))
+    const world = await rotatedWorld(layoutWith(8_000, { switches, clusters }))
+    await failOverFromSource(world)
+    world.hsms.setPassword(USER, FIRST_PASSWORD, world.hsms.in(A)[1]?.hsmId)
+    world.applications.start(US, world.published(US))
+    expect((await failBackToSource(world)).outcome).toBe('done')
+    expect(world.applicationsWork(US)).toBe(true)
+    expect(waitsOf(world)).toHaveLength(1)
+  })
+
+  test('is repeated in a failover, with a quorum', async () => {
+    const world = await rotatedWorld(layoutWith(8_000, { switches, quorum: 2 }))
+    world.hsms.setPassword(USER, FIRST_PASSWORD, world.hsms.in(B)[1]?.hsmId)
+    world.applications.start(EU, world.published(EU))
+    expect((await failOverFromSource(world)).outcome).toBe('done')
+    expect(world.applicationsWork(EU)).toBe(true)
     expect(waitsOf(world)).toHaveLength(1)
   })
 
