@@ -13,7 +13,8 @@ import type { LoginGuard } from '../../family/logins/login-guard.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import type { HsmSession } from '../../hsm/api/hsm-client.js'
 import type { SessionPool } from '../../hsm/api/session-pool.js'
-import { type CopySources, warnOfNoCopy } from './copy-sources.js'
+import type { CopySources } from '../plan/copy-sources.js'
+import { warnOfNoCopy } from './created-users.js'
 import type { Retries } from './retries.js'
 
 /** The errors of an admin's login that repeating the command wouldn't cure. */

@@ -1,7 +1,6 @@
 // Gives one target one password, and verifies it by a login.
 
 import { hasRefused, loginRefusedError } from '../../family/logins/login.js'
-import { userRecord } from '../../family/state/document.js'
 import { setOrRestore } from './restore-user.js'
 import { needsApproval, sendCopy, verifyPassword, type Write } from './write-commands.js'
 import { type RetryPolicy, retryWrite } from './write-retries.js'
@@ -44,13 +43,9 @@ async function verifyWithoutWrite(subject: Omit<Write, 'session'>): Promise<bool
  * if copying isn't safe or didn't bring the password.
  */
 async function syncUser(write: Write): Promise<boolean> {
-  const { sources, ledger, cluster, credential } = write
-  const from = sources.sourceOf(cluster).target
-  if (!sources.copiesPasswords || ledger.verifiedAt([from]) === null) return false
-  // `syncUser` may report success and copy nothing. If this user was refused here before, don't
-  // risk it: each run would add a failed login, until the user is locked.
-  if (userRecord(cluster.state.document, cluster.clusterId, credential.user).refused.length > 0)
-    return false
+  const { sources, ledger, cluster, target, credential } = write
+  const from = sources.passwordSourceOf(cluster, target, credential.user)
+  if (from === null || ledger.verifiedAt([from]) === null) return false
   // AWS documents quorum approvals only for `changePswd`, not for `syncUser`.
   if (await needsApproval(write)) return false
   // A run that has taken over in the source's Region may have set another password there.

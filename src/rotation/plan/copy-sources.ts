@@ -1,0 +1,162 @@
+// Chooses the target from which each cluster gets its copies of passwords and of lost users. The plan
+// and the run both ask here, so that they agree.
+
+import type { ClusterId } from '../../core/ids.js'
+import { findUser, type HsmUserRef } from '../../core/model/hsm-user.js'
+import type { Credential } from '../../core/model/password.js'
+import type { ActiveClusterWithState } from '../../family/regions/targets.js'
+import { type Generation, userRecord } from '../../family/state/document.js'
+import { capabilitiesOf } from '../../hsm/api/capabilities.js'
+import type { Target } from '../../hsm/api/target.js'
+import type { RegionWithUsers } from '../model/change-context.js'
+import { canCopyUser, hadVerifiedUser, isMissingOnCluster } from './lost-users.js'
+import type { Plan, TargetPlan } from './plan.js'
+
+/** A target from which users are copied, with its cluster. */
+interface SyncSource {
+  readonly cluster: ActiveClusterWithState
+  readonly target: Target
+}
+
+/** The target of a clone from which a cluster gets back the `users` that it has lost. */
+interface RestoreSource extends SyncSource {
+  readonly users: readonly HsmUserRef[]
+}
+
+/** A Region that a change sets, with the generation that it gets, and that generation's passwords. */
+interface RegionToSet extends RegionWithUsers {
+  readonly generation: Generation
+  readonly credentials: readonly Credential[]
+}
+
+/**
+ * Chooses the sources of a change's copies. The run must call it before it writes its decision.
+ * @param regions in the order in which they will be set
+ */
+export function chooseCopySources(plan: Plan, regions: readonly RegionToSet[]): CopySources {
+  const { copyReplacesPassword } = capabilitiesOf(plan.sessions.client.utility)
+  return new CopySources(regions, copyReplacesPassword, chooseRestoreSources(plan, regions))
+}
+
+/** The sources of a change's copies. A run gives up those that turn out not to work. */
+export class CopySources {
+  /**
+   * @param regions in the order in which they will be set
+   * @param mayCopyPasswords whether a verified HSM's password is copied to the others
+   * @param restoreSources the sources of the clusters that have lost a user
+   */
+  constructor(
+    private readonly regions: readonly RegionToSet[],
+    private mayCopyPasswords: boolean,
+    private readonly restoreSources = new Map<ClusterId, RestoreSource>(),
+  ) {}
+
+  /**
+   * Returns the source of a cluster's copies. That is the first HSM on which the run sets the
+   * same generation, unless the cluster has a source for a lost user. If no password is copied, it's
+   * the cluster's own first HSM.
+   */
+  sourceOf(cluster: ActiveClusterWithState): SyncSource {
+    const restoreSource = this.restoreSourceOf(cluster)
+    if (restoreSource) return restoreSource
+    if (!this.mayCopyPasswords) return { cluster, target: cluster.targets[0] }
+    const own = this.regions.find(({ region }) => region.name === cluster.region)
+    const sameGeneration = this.regions.filter(
+      ({ generation }) => generation.id === own?.generation.id,
+    )
+    const [first = cluster] = sameGeneration
+      .flatMap(({ clusters }) => clusters)
+      .filter((candidate) => !this.restoreSourceOf(candidate))
+    return { cluster: first, target: first.targets[0] }
+  }
+
+  /**
+   * Returns the target from which `syncUser` may bring a user's password to `target`, or null if the
+   * password has to be set there.
+   */
+  passwordSourceOf(
+    cluster: ActiveClusterWithState,
+    target: Target,
+    user: HsmUserRef,
+  ): Target | null {
+    const from = this.sourceOf(cluster).target
+    if (!this.mayCopyPasswords || from.id === target.id) return null
+    // `syncUser` may report success and copy nothing. If this user was refused here before, don't
+    // risk it: each run would add a failed login, until the user is locked.
+    const { refused } = userRecord(cluster.state.document, cluster.clusterId, user)
+    return refused.length > 0 ? null : from
+  }
+
+  /** Returns the clone from which a cluster gets a lost user back, if there is one. */
+  restoreSourceOf({ clusterId }: { readonly clusterId: ClusterId }): RestoreSource | undefined {
+    return this.restoreSources.get(clusterId)
+  }
+
+  /** Turns `syncUser` off for passwords from now on, so that only a lost user needs another cluster. */
+  stopCopyingPasswords(): void {
+    this.mayCopyPasswords = false
+  }
+
+  /** Forgets these clusters' sources for lost users. Returns false if none of them had one. */
+  dropRestoreSources(clusters: readonly ActiveClusterWithState[]): boolean {
+    return clusters.filter(({ clusterId }) => this.restoreSources.delete(clusterId)).length > 0
+  }
+}
+
+/**
+ * Chooses a source for each cluster that has lost a crypto user, if one can be copied.
+ *
+ * A source is a target that the plan has listed, so it has answered, and is neither lost nor skipped.
+ * Its password needn't be known, since the run sets its own right after the copy.
+ */
+function chooseRestoreSources(
+  plan: Plan,
+  regions: readonly RegionToSet[],
+): Map<ClusterId, RestoreSource> {
+  const listings = plan.regions.flatMap((regionPlan) => regionPlan.listings)
+  const sources = new Map<ClusterId, RestoreSource>()
+  for (const { clusters, credentials } of regions) {
+    for (const cluster of clusters) {
+      const missing = credentials
+        .map(({ user }) => user)
+        .filter((user) => isMissingOnCluster(listings, cluster.clusterId, user))
+      const source = chooseSource(listings, cluster, missing)
+      if (source) sources.set(cluster.clusterId, source)
+    }
+  }
+  return sources
+}
+
+/**
+ * Returns the target that restores the most of a cluster's missing users, since its session has only
+ * one source. A cluster that has refused a password may have one that the state lacks, so it comes last.
+ */
+function chooseSource(
+  listings: readonly TargetPlan[],
+  { clusterId, state }: ActiveClusterWithState,
+  missing: readonly HsmUserRef[],
+): RestoreSource | undefined {
+  const destinations = listings.filter(({ target }) => target.clusterId === clusterId)
+  function canRestore(from: TargetPlan, user: HsmUserRef): boolean {
+    // CloudHSM CLI lists no IDs. If the cluster never had the user, one of its own may have that ID.
+    const mayHaveTakenId = destinations.some(({ users }) =>
+      users.some((other) => other.userId === null && !findUser(from.users, other)),
+    )
+    if (mayHaveTakenId && !hadVerifiedUser(state.document, clusterId, user)) return false
+    return canCopyUser(user, from, destinations)
+  }
+  function countRefusals({ cluster }: SyncSource): number {
+    return missing.flatMap(
+      (user) => userRecord(cluster.state.document, cluster.clusterId, user).refused,
+    ).length
+  }
+
+  return listings
+    .map((from) => ({
+      cluster: from.cluster,
+      target: from.target,
+      users: missing.filter((user) => canRestore(from, user)),
+    }))
+    .filter(({ users }) => users.length > 0)
+    .sort((a, b) => b.users.length - a.users.length || countRefusals(a) - countRefusals(b))[0]
+}
