@@ -12,7 +12,7 @@ import type { Target } from '../../hsm/api/target.js'
 import { goalOf } from './goal.js'
 import type { ClusterTargets } from './hsm-ledger.js'
 import { HsmWriter } from './hsm-writer.js'
-import { changePassword } from './target-writer.js'
+import { setAndVerify } from './target-writer.js'
 
 /**
  * The writer for `rotate admin`, in which two admins set each other's password. An admin never sets
@@ -75,7 +75,7 @@ export class AdminWriter extends HsmWriter {
     })
     for (const target of targets) {
       const write = { ...this.context, session, goal, cluster, target, credential }
-      await changePassword(write, this.retryPolicy)
+      await setAndVerify(write, this.retryPolicy)
     }
     // HSMs refuse to change a user who is logged in.
     await session.logout()

@@ -16,11 +16,11 @@ export async function givePassword(
   if (await verifyWithoutWrite(subject)) return
   // Usually the admin is logged in already, but not in an undo, or for an HSM that is new.
   const write = { ...subject, session: await subject.admins.logIn(subject.cluster) }
-  if (!(await syncUser(write))) await changePassword(write, policy)
+  if (!(await syncUser(write))) await setAndVerify(write, policy)
 }
 
 /** Sets a password, and returns only if the target has then accepted a login with it. */
-export async function changePassword(write: Write, policy: RetryPolicy): Promise<void> {
+export async function setAndVerify(write: Write, policy: RetryPolicy): Promise<void> {
   const failure = await setOrRestore(write)
   if (failure && (await retryWrite(write, failure, policy)) === 'accepted') return
   const failedLogin = await verifyPassword(write, 'verified')
