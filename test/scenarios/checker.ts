@@ -18,6 +18,7 @@ import { FailoverChecker } from './failover-checker.js'
 import { IntentChecker } from './intent-checker.js'
 import { KeyChecker } from './key-checker.js'
 import type { Log } from './log.js'
+import { PlanChecker } from './plan-checker.js'
 import { RefusalChecker } from './refusal-checker.js'
 import { RestartChecker } from './restart-checker.js'
 import { ScheduleChecker } from './schedule-checker.js'
@@ -55,6 +56,7 @@ export class Checker {
   readonly coldStarts: ColdStartChecker
   readonly failovers: FailoverChecker
   readonly done: DoneChecker
+  readonly #plans: PlanChecker
   readonly #refusals: RefusalChecker
   readonly #takeovers: TakeoverChecker
   readonly #schedule: ScheduleChecker
@@ -88,6 +90,11 @@ export class Checker {
     this.admins = new AdminChecker(world, (promise, reason) => this.fail(promise, reason))
     this.userSwitches = new UserSwitchChecker(world, (reason) => this.fail(3, reason))
     this.done = new DoneChecker(world, (reason) => this.fail(3, reason))
+    this.#plans = new PlanChecker(
+      world,
+      (run) => this.done.isUndisturbed(run),
+      (reason) => this.fail('of the plan', reason),
+    )
     this.coldStarts = new ColdStartChecker(world, (reason) => this.fail('of the command', reason))
     this.keys = new KeyChecker(
       world,
@@ -169,6 +176,7 @@ export class Checker {
     if (result instanceof Error) return
     if (result.summary === 'paused' && !result.next?.command)
       this.fail(10, `run ${run.process.pid} pauses, and names no command`)
+    this.#plans.onRunEnd(run, result)
     if (run.command === 'admin') {
       for (const region of result.repaired) this.admins.requireRotated(region, run)
       return

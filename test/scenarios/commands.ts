@@ -265,7 +265,8 @@ function claimsOf(
   }
 }
 
-function stagedRegions({ events }: Process): string[] {
+/** Returns the Regions whose stages a run has begun. */
+export function stagedRegions({ events }: Process): string[] {
   return events.flatMap((event) => (event.type === 'stage-started' ? event.regions : []))
 }
 

@@ -43,14 +43,18 @@ export class DoneChecker {
     this.#lastCallAt.set(run, this.world.time.now())
   }
 
-  /** Copies the world if a run was an undisturbed recovery, and says that it's done. */
-  onRunEnd(run: StartedCommand, { summary, repaired, returned = [] }: Claims): void {
-    if (!RECOVERIES.includes(run.command) || summary !== 'done') return
+  /** Tells whether no fault has begun since five seconds before a run's start. */
+  isUndisturbed(run: StartedCommand): boolean {
     // A second host that works on the family at the same time is a fault too.
     const overlaps = [...this.#lastCallAt].some(
       ([other, at]) => other !== run && at > run.startedAt,
     )
-    if (overlaps || this.#lastFaultAt >= run.startedAt - MAX_READ_LAG_MS) return
+    return !overlaps && this.#lastFaultAt < run.startedAt - MAX_READ_LAG_MS
+  }
+
+  /** Copies the world if a run was an undisturbed recovery, and says that it's done. */
+  onRunEnd(run: StartedCommand, { summary, repaired, returned = [] }: Claims): void {
+    if (!RECOVERIES.includes(run.command) || summary !== 'done' || !this.isUndisturbed(run)) return
     const regions = [...repaired, ...returned]
     this.#recoveries.push({ pid: run.process.pid, regions, world: this.world.copy() })
   }

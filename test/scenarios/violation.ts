@@ -1,5 +1,18 @@
 /** The first promise that a scenario has broken, by its number in docs/architecture.md. */
 export interface Violation {
-  readonly promise: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 'of the schedule' | 'of the command'
+  readonly promise:
+    | 1
+    | 2
+    | 3
+    | 4
+    | 5
+    | 6
+    | 7
+    | 8
+    | 9
+    | 10
+    | 'of the schedule'
+    | 'of the command'
+    | 'of the plan'
   readonly reason: string
 }
