@@ -54,7 +54,7 @@ const MARK_STOPPED = 'touch stopped-$LOCKSTEP_REGION'
  */
 const SCRIPT = String.raw`
 aws="${AWS_CLI} --endpoint-url $AWS_ENDPOINT_URL --output text"
-put="$aws secretsmanager put-secret-value --secret-id hsm/family0 --secret-string file://new.json"
+put="$aws secretsmanager put-secret-value --secret-id hsm/family0/app0 --secret-string file://new.json"
 user="--username app0 --role crypto-user --password $NEW"
 in_each_region() { printf '%s\n' ${REGIONS.join(' ')} | xargs -P 0 -n 1 "$@" --region; }
 
@@ -108,6 +108,7 @@ await benchRecovery(rotationMs, 'resume')
 await benchCheck()
 await benchCheckOfSharedClusters()
 await benchCheckOfKeys()
+await benchGrowthOfCheck()
 await benchUsersList()
 await benchKeysSync()
 
@@ -119,18 +120,21 @@ async function benchRotation(): Promise<number> {
   const awsVersion = spawnSync(AWS_CLI, ['--version'], { encoding: 'utf8' }).stdout?.split(' ')[0]
   await using lockstepFleet = await startFleet()
   await using scriptFleet = await startFleet()
-  const [rotations, downtimes, scripts]: [number[], number[], number[]] = [[], [], []]
+  const [rotations, downtimes]: [number[], number[]] = [[], []]
+  const [scripts, scriptDowntimes]: [number[], number[]] = [[], []]
   let stoppedAtOnce = 0
   // They take turns, so that other work on this host slows both.
   for (let round = 0; round < ROUNDS; round++) {
     rotations.push(await timeRotation(lockstepFleet))
     const outages = takeOutages(lockstepFleet)
-    downtimes.push(Math.max(...outages.map(({ from, to }) => to - from)))
+    downtimes.push(longest(outages))
     for (const { from: at } of outages) {
       const stopped = outages.filter(({ from, to }) => from <= at && at < to)
       stoppedAtOnce = Math.max(stoppedAtOnce, stopped.length)
     }
-    if (awsVersion) scripts.push(await timeScript(scriptFleet))
+    if (!awsVersion) continue
+    scripts.push(await timeScript(scriptFleet))
+    scriptDowntimes.push(longest(takeOutages(scriptFleet)))
   }
   printRow('Regions stopped at once', String(stoppedAtOnce), '1', stoppedAtOnce === 1)
   printTime(
@@ -139,14 +143,15 @@ async function benchRotation(): Promise<number> {
     DOWNTIME_LIMIT_MS,
     3,
   )
-  if (awsVersion)
+  if (awsVersion) {
+    printTime("  against a script's", median(downtimes), median(scriptDowntimes), 1)
     printSpeed(
       `rotation, against a script with ${awsVersion}`,
       median(rotations),
       median(scripts),
       1.3,
     )
-  else console.log(`rotation: not measured, because ${AWS_CLI} doesn't run. Set AWS_CLI.`)
+  } else console.log(`rotation: not measured, because ${AWS_CLI} doesn't run. Set AWS_CLI.`)
   return median(rotations)
 }
 
@@ -162,7 +167,7 @@ async function benchSlowDowntime(): Promise<void> {
   const downtimes = []
   for (let round = 0; round < ROUNDS; round++) {
     await timeRotation(fleet)
-    downtimes.push(Math.max(...takeOutages(fleet).map(({ from, to }) => to - from)))
+    downtimes.push(longest(takeOutages(fleet)))
   }
   printTime(
     'downtime, slow hook and hsm-info, against the limit',
@@ -296,6 +301,30 @@ async function benchCheckOfKeys(): Promise<void> {
   printTime("check of 3 × 2,000 keys, against one Region's", median(all), median(single), 1.5)
 }
 
+/** Shows how much longer a check takes with ten times the users, keys or families. */
+async function benchGrowthOfCheck(): Promise<void> {
+  const growths = [
+    { what: 'users in the family', count: 3, size: (users) => ({ users, usersPerFamily: users }) },
+    { what: 'users on each HSM', count: 100, size: (users) => ({ users }) },
+    { what: 'keys', count: 200, size: (clonedKeys) => ({ clonedKeys }) },
+    { what: 'families', count: 3, size: (families) => ({ families }) },
+  ] satisfies { what: string; count: number; size(count: number): FleetSize }[]
+  for (const { what, count, size } of growths) {
+    const smallMs = await timeCheck(size(count))
+    const largeMs = await timeCheck(size(10 * count))
+    printTime(`check of ${10 * count} ${what}, against ${count}`, largeMs, smallMs, 10)
+  }
+}
+
+/** Returns the median time of a check, which must log in on every HSM of a fleet of this size. */
+async function timeCheck(size: FleetSize): Promise<number> {
+  await using fleet = await startFleet(size)
+  const times = []
+  for (let round = 0; round < ROUNDS; round++)
+    times.push(await timeLogins(fleet, 'check', 6 * (size.families ?? 1)))
+  return median(times)
+}
+
 /** Times a check that must count this many keys in its Regions. */
 async function timeListings(fleet: RunningFleet, counts: readonly number[]): Promise<number> {
   const run = startLockstep(fleet, 'check --json')
@@ -360,7 +389,7 @@ async function timeScript(fleet: RunningFleet): Promise<number> {
  * was published.
  */
 async function timeFailover(fleet: RunningFleet): Promise<number> {
-  const { password } = await readSecretValue(fleet, 'us-east-1', 'hsm/family0')
+  const { password } = await readSecretValue(fleet, 'us-east-1', 'hsm/family0/app0')
   await fleet.fault('region-lost', '--region=us-east-1')
   const ms = await timeLogins(fleet, 'dr failover --lost us-east-1 --yes', 4)
   await requirePassword(fleet, String(password), REGIONS.slice(1))
@@ -428,7 +457,7 @@ async function requirePassword(
 ): Promise<void> {
   const found = await findRegionsWith(fleet, password)
   for (const region of regions) {
-    const secret = await readSecretValue(fleet, region, 'hsm/family0')
+    const secret = await readSecretValue(fleet, region, 'hsm/family0/app0')
     ok(found.includes(region) && secret['password'] === password, `${region} lacks the password`)
   }
 }
@@ -444,16 +473,21 @@ async function countLogins(fleet: RunningFleet): Promise<number[]> {
   return hsms.map(({ logins }) => logins?.['CU:app0']?.ok ?? 0)
 }
 
+/** The options of `startFleet`. */
+type FleetSize = NonNullable<Parameters<typeof startFleet>[0]>
+
 /**
  * Starts a simulator, and writes lockstep.yaml to its folder. `hsms` is for each cluster, only the
  * source has `keys`, and every cluster has `clonedKeys`. Each of `families` has its own clusters,
- * on which `hasFamilyPerUser` adds a family for each further user.
+ * on which `hasFamilyPerUser` adds a family for each further user. Otherwise a family has the
+ * first `usersPerFamily` of the `users`.
  */
 async function startFleet({
   families = 1,
   clusters = 3,
   hsms = 2,
   users = 1,
+  usersPerFamily = 1,
   keys = 0,
   clonedKeys = 0,
   hsmType = 'hsm2m.medium',
@@ -485,18 +519,21 @@ async function startFleet({
       (cluster) => `${cluster.region}/${cluster.clusterId}`,
     )
     for (const user of range(hasFamilyPerUser ? users : 1)) {
-      const username = `app${user}`
-      const name = user === 0 ? firstName : `${firstName}-${username}`
+      const name = user === 0 ? firstName : `${firstName}-app${user}`
+      const usernames = range(usersPerFamily).map((index) => `app${user + index}`)
       const state = `secretsmanager:lockstep/${name}`
-      familySettings[name] = { source, destinations, users: [username], state }
-      const value = { username, password: OLD_PASSWORD }
-      for (const region of REGIONS)
-        secrets.push({ region, name: `lockstep/${name}` }, { region, name: `hsm/${name}`, value })
+      familySettings[name] = { source, destinations, users: usernames, state }
+      const ofUsers = usernames.map((username) => ({
+        name: `hsm/${name}/${username}`,
+        value: { username, password: OLD_PASSWORD },
+      }))
+      for (const secret of [{ name: `lockstep/${name}` }, ...ofUsers])
+        secrets.push(...REGIONS.map((region) => ({ region, ...secret })))
     }
   }
   const defaults = {
     'admin-password': 'env:ADMIN',
-    secret: 'hsm/{family}',
+    secret: 'hsm/{family}/{user}',
     'before-change': beforeChange,
     'after-change': 'touch started-$LOCKSTEP_REGION',
   }
@@ -545,6 +582,11 @@ function takeOutages(fleet: RunningFleet): { from: number; to: number }[] {
     from: takeHookTime(fleet, 'stopped', region),
     to: takeHookTime(fleet, 'started', region),
   }))
+}
+
+/** Returns the milliseconds of the longest outage. */
+function longest(outages: readonly { from: number; to: number }[]): number {
+  return Math.max(...outages.map(({ from, to }) => to - from))
 }
 
 /** Returns when a hook has touched its file, and removes that for the next run. */
