@@ -97,7 +97,10 @@ testWith(
      */
     function rotate(getPods: string): Promise<string> {
       const kubectl = `case "$5 $6" in 'get pods') ${getPods} ;; logs*) ;; *) command kubectl "$@" ;; esac`
-      const rotation = blockOf('10. Watch the first rotation', 'sh', GUIDE)
+      const rotation = blockOf('11. Watch the first rotation', 'sh', {
+        page: 'docs/production.md',
+        index: 1,
+      })
       return runTool('bash', ['-ec', `kubectl() { ${kubectl}; }; export -f kubectl; ${rotation}`], {
         cwd,
         env,
