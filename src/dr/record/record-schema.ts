@@ -5,9 +5,9 @@ import * as z from 'zod'
 import { findNewerFormat } from '../../core/text/json.js'
 
 /**
- * The format that this release writes. Once it's released, any change to the schema must raise this
- * number, and `parseRecord` must go on reading the earlier formats. See CONTRIBUTING.md. Codes,
- * topics, results and types of entries are any text, so that a new one needs no new format.
+ * The format that this release writes. Any change to the schema must raise this number, and
+ * `parseRecord` must go on reading the earlier formats. See CONTRIBUTING.md. Codes, topics, results
+ * and types of entries are any text, so that a new one needs no new format.
  */
 export const RECORD_FORMAT = 1
 

@@ -10,8 +10,8 @@ import { UntrustedText } from '../../core/text/printable.js'
 import { Secret } from '../../core/text/secret.js'
 
 /**
- * The format that this release writes. Once it's released, any change to the schema must raise this
- * number, and `parseState` must go on reading the earlier formats. See CONTRIBUTING.md.
+ * The format that this release writes. Any change to the schema must raise this number, and
+ * `parseState` must go on reading the earlier formats. See CONTRIBUTING.md.
  */
 export const STATE_FORMAT = 1
 
