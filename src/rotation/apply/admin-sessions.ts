@@ -6,6 +6,7 @@ import {
   settleAll,
   throwIfInterrupted,
 } from '../../core/errors/errors.js'
+import type { Io } from '../../core/io/io.js'
 import { MistypedPasswordError } from '../../core/io/reprompt.js'
 import { formatCluster } from '../../core/model/cluster.js'
 import type { FamilyContext } from '../../family/context/family.js'
@@ -14,7 +15,6 @@ import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import type { HsmSession } from '../../hsm/api/hsm-client.js'
 import type { SessionPool } from '../../hsm/api/session-pool.js'
 import type { CopySources } from '../plan/copy-sources.js'
-import { warnOfNoCopy } from './created-users.js'
 import type { Retries } from './retries.js'
 
 /** The errors of an admin's login that repeating the command wouldn't cure. */
@@ -127,4 +127,9 @@ export class AdminSessions {
     const from = this.sources.sourceOf(cluster).target
     return this.services.sessions.get('admin', [...new Set([from, ...cluster.targets])])
   }
+}
+
+/** Warns that a lost user won't be copied, and says why. */
+export function warnOfNoCopy(io: Io, reason: Message): void {
+  io.report({ type: 'warning', message: reason.withPrefix("lockstep couldn't copy a lost user: ") })
 }

@@ -5,7 +5,7 @@ import { findUser, sameUser } from '../../core/model/hsm-user.js'
 import { HsmFailure } from '../../hsm/api/hsm-client.js'
 import type { Target } from '../../hsm/api/target.js'
 import { lacksUser } from '../../hsm/users/listed-users.js'
-import { warnOfNoCopy } from './created-users.js'
+import { warnOfNoCopy } from './admin-sessions.js'
 import { wasStopped } from './goal.js'
 import {
   needsApproval,

@@ -1,3 +1,6 @@
+// Repeats calls to AWS, and other work that has failed for the moment. write-retries.ts repeats a write
+// that an HSM has refused.
+
 import { isTransient } from '../../aws/errors.js'
 import {
   catchExpected,

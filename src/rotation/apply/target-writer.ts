@@ -9,7 +9,7 @@ import { type RetryPolicy, retryWrite } from './write-retries.js'
  * Gives a target a password by the first way that works: a login alone, `syncUser`, or setting it.
  * @throws {LockstepError} unless the target has accepted a login with it
  */
-export async function givePassword(
+export async function ensurePassword(
   subject: Omit<Write, 'session'>,
   policy: RetryPolicy,
 ): Promise<void> {

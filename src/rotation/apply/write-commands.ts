@@ -1,4 +1,5 @@
-// The single commands of a write. Each is sent once, and leaves what follows a failure to its caller.
+// Sends the single commands of a write, notes them, and words their errors. What follows a failure
+// is up to the caller.
 
 import { LockstepError, Message, Quotation } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'

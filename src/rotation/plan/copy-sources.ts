@@ -1,5 +1,6 @@
-// Chooses the target from which each cluster gets its copies of passwords and of lost users. The plan
-// and the run both ask here, so that they agree.
+// Chooses the target from which each cluster gets its copies of passwords, and of users that it has
+// lost. The plan and the run both ask here, so that they agree. If only some of a cluster's HSMs lack
+// a user, no choice is needed: apply/restore-user.ts copies it from any of the others.
 
 import type { ClusterId } from '../../core/ids.js'
 import { findUser, type HsmUserRef } from '../../core/model/hsm-user.js'
@@ -51,6 +52,11 @@ export class CopySources {
     private readonly restoreSources = new Map<ClusterId, RestoreSource>(),
   ) {}
 
+  /** Returns sources that copy no password, and nothing from a clone. */
+  static none(): CopySources {
+    return new CopySources([], false)
+  }
+
   /**
    * Returns the source of a cluster's copies. That is the first HSM on which the run sets the
    * same generation, unless the cluster has a source for a lost user. If no password is copied, it's
@@ -61,8 +67,9 @@ export class CopySources {
     if (restoreSource) return restoreSource
     if (!this.mayCopyPasswords) return { cluster, target: cluster.targets[0] }
     const own = this.regions.find(({ region }) => region.name === cluster.region)
+    if (own === undefined) throw new Error(`${cluster.region} isn't part of this change`)
     const sameGeneration = this.regions.filter(
-      ({ generation }) => generation.id === own?.generation.id,
+      ({ generation }) => generation.id === own.generation.id,
     )
     const [first = cluster] = sameGeneration
       .flatMap(({ clusters }) => clusters)
