@@ -265,8 +265,7 @@ function claimsOf(
   }
 }
 
-/** Returns the Regions whose stages a run has begun. */
-export function stagedRegions({ events }: Process): string[] {
+function stagedRegions({ events }: Process): string[] {
   return events.flatMap((event) => (event.type === 'stage-started' ? event.regions : []))
 }
 

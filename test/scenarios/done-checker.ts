@@ -43,7 +43,7 @@ export class DoneChecker {
     this.#lastCallAt.set(run, this.world.time.now())
   }
 
-  /** Tells whether no fault has begun since five seconds before a run's start. */
+  /** Tells whether a run was alone, and no fault has begun since five seconds before its start. */
   isUndisturbed(run: StartedCommand): boolean {
     // A second host that works on the family at the same time is a fault too.
     const overlaps = [...this.#lastCallAt].some(

@@ -2,7 +2,7 @@ import type { RunEvent } from '../../src/core/io/io.js'
 import type { PlanSummary, StageRegion } from '../../src/rotation/model/change.js'
 import type { Call } from '../world/calls.js'
 import type { World } from '../world/world.js'
-import { type Claims, type StartedCommand, stagedRegions } from './commands.js'
+import type { Claims, StartedCommand } from './commands.js'
 
 /** How a plan marks a command that only an HSM without the password would get. */
 const WHERE_NEEDED = ' where needed'
@@ -25,15 +25,13 @@ export class PlanChecker {
   onRunEnd(run: StartedCommand, { error }: Claims): void {
     const { pid, events } = run.process
     const plan = run.plans.findLast(({ family }) => family === this.world.settings.name)
-    const staged = stagedRegions(run.process)
-    if (!plan || staged.length === 0 || error || !this.isUndisturbed(run)) return
+    const hasBegun = events.some(({ type }) => type === 'stage-started')
+    if (!plan || !hasBegun || error || !this.isUndisturbed(run)) return
     // A plan can't know what an HSM will refuse, since it neither logs in nor writes.
     if (this.world.calls.matching({ pid }).some((call) => isUnforeseen(plan, call))) return
     for (const region of this.world.settings.regions) {
       const inRegion = events.filter((event) => 'region' in event && event.region === region)
       const planned = plan.stages.flat().find((stageRegion) => stageRegion.region === region)
-      // The plan doesn't know a password that a person gives, which a Region may have already.
-      if (plan.password === 'current' && !staged.includes(region)) continue
       const difference = describeDifference(plan, planned, inRegion)
       if (difference) this.fail(`in ${region}, run ${pid} ${difference}`)
     }
@@ -68,9 +66,10 @@ function describeDifference(
   )
   const unnamed = sent.find((command) => !allowed.includes(command))
   if (unnamed) return `sends ${unnamed}, but its plan has [${named}]`
+  // A plan doesn't know the password that a person gives, which a Region may have already.
+  if (plan.password === 'current' && sent.length === 0) return null
   const unsent = named.find((command) => !command.endsWith(WHERE_NEEDED) && !sent.includes(command))
-  const mayHaveSaved = plan.password === 'current' && hasSavedWrite(events)
-  return unsent && !mayHaveSaved ? `doesn't send ${unsent}, which its plan has` : null
+  return unsent ? `doesn't send ${unsent}, which its plan has` : null
 }
 
 /** Returns the commands that a plan's notes announce for the missing users of a Region. */
@@ -84,12 +83,4 @@ function commandsInNotes({ notes, utility }: PlanSummary, planned?: StageRegion)
     const { create, copy } = FOR_MISSING_USER[utility]
     return note.action === 'copy' ? [copy] : [create, copy]
   })
-}
-
-/** Tells whether a login has shown that an HSM had a password already, so that it got no write. */
-function hasSavedWrite(events: readonly RunEvent[]): boolean {
-  const [written, verified] = (['write', 'verified'] as const).map((type) =>
-    events.flatMap((event) => (event.type === type ? `${event.user} ${event.hsmIds}` : [])),
-  ) as [string[], string[]]
-  return verified.some((subject) => !written.includes(subject))
 }

@@ -3,7 +3,10 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { projectPath } from '../harness/project.js'
 import { TEST_ALL } from '../harness/test-all.js'
+import { US } from '../world/layout.js'
+import { rotatedWorld } from '../world/world.js'
 import { playScenario } from './play.js'
+import { Scenario } from './scenario.js'
 import { playUsersScenario } from './users.js'
 
 const SCENARIOS = TEST_ALL ? 200 : 10
@@ -31,13 +34,26 @@ test('the checker credits both of two failovers that write the same outage', asy
   expect(violation).toBeNull()
 })
 
+test('the checker notices a plan that lacks a command of its run', async () => {
+  const scenario = new Scenario(1)
+  scenario.editor.onPlan = (_, { stages }) => {
+    for (const region of stages.flat()) Object.assign(region, { commands: [] })
+  }
+  await scenario.start({ command: 'rotate', skip: [] }).process.stopped()
+  expect(scenario.checker.violation?.promise).toBe('of the plan')
+})
+
 test('a seed gives the same scenario each time', async () => {
-  // In scenario 23, two decisions have the same time, so their generations' IDs break the tie.
-  const first = await playScenario(23)
-  for (let repeats = TEST_ALL ? 9 : 1; repeats > 0; repeats--)
-    expect(await playScenario(23)).toEqual(first)
-  if (TEST_ALL)
-    for (const seed of [1, 2, 3]) expect(await playScenario(seed)).toEqual(await playScenario(seed))
+  for (const seed of TEST_ALL ? [1, 2, 3, 23] : [1])
+    expect(await playScenario(seed)).toEqual(await playScenario(seed))
+})
+
+test("two worlds give their generations the same IDs, which break a history's ties", async () => {
+  const [first, second] = [await rotatedWorld(), await rotatedWorld()].map((world) =>
+    world.state(US)?.generations.map(({ id }) => id),
+  )
+  expect(new Set(first).size).toBe(2)
+  expect(second).toEqual(first)
 })
 
 test('the README has a row for each exception that the checker makes, and for no other', () => {

@@ -244,6 +244,7 @@ export class World {
     const layout = { ...this.layout, settings: this.settings, secrets } as const
     const copy = new World(layout, new VirtualTime(this.time.now()))
     copy.hsms.copyFrom(this.hsms)
+    copy.#idCount = this.#idCount
     const { regions, users, secret } = this.settings
     const names = new Set([
       STATE,

@@ -34,6 +34,24 @@ test('a plan names no syncUser for an HSM on which the user has another ID', asy
   expect(sentWrites(world)).toEqual([`setPassword ${US}`, `setPassword ${EU}`])
 })
 
+test('a plan names no syncUser for a cluster with a quorum', async () => {
+  const world = new World({ utility: 'cmu', clusters: [SOURCE, CLONE], quorum: 2 })
+  await world.change('rotate')
+  expect(plannedCommands(world)).toEqual(SETS_IN_BOTH)
+  expect(sentWrites(world)).toEqual([`setPassword ${US}`, `setPassword ${EU}`])
+})
+
+test("a repair's plan names the copy of a lost user, and otherwise only a write where it's needed", async () => {
+  const world = await rotatedWorld({ utility: 'cmu', clusters: [SOURCE, CLONE] })
+  world.hsms.deleteUser(USER, EU)
+  await world.change('repair')
+  expect(plannedCommands(world)).toEqual({
+    [US]: ['changePswd where needed'],
+    [EU]: ['syncUser', 'changePswd'],
+  })
+  expect(new Set(sentWrites(world))).toEqual(new Set([`replicate ${EU}`, `setPassword ${EU}`]))
+})
+
 test('a plan names no command for a Region that only owes after-change', async () => {
   const keys = [{ label: 'signing', owner: USER }]
   const world = await rotatedWorld({
