@@ -1,5 +1,6 @@
 import type { RunEvent } from '../../src/core/io/io.js'
-import type { PlanSummary, StageRegion } from '../../src/rotation/model/change.js'
+import type { PlanSummary } from '../../src/rotation/model/change.js'
+import type { MissingUserNote } from '../../src/rotation/model/plan-note.js'
 import type { Call } from '../world/calls.js'
 import type { World } from '../world/world.js'
 import type { Claims, StartedCommand } from './commands.js'
@@ -27,60 +28,67 @@ export class PlanChecker {
     const plan = run.plans.findLast(({ family }) => family === this.world.settings.name)
     const hasBegun = events.some(({ type }) => type === 'stage-started')
     if (!plan || !hasBegun || error || !this.isUndisturbed(run)) return
-    // A plan can't know what an HSM will refuse, since it neither logs in nor writes.
+    // A plan is made before a person gives the current password, and neither logs in nor writes.
+    if (plan.password === 'current' || events.some(isCopyGivenUp)) return
     if (this.world.calls.matching({ pid }).some((call) => isUnforeseen(plan, call))) return
     for (const region of this.world.settings.regions) {
-      const inRegion = events.filter((event) => 'region' in event && event.region === region)
-      const planned = plan.stages.flat().find((stageRegion) => stageRegion.region === region)
-      const difference = describeDifference(plan, planned, inRegion)
+      const difference = describeDifference(plan, region, commandsSentTo(region, events))
       if (difference) this.fail(`in ${region}, run ${pid} ${difference}`)
     }
   }
 }
 
-/** Tells whether a call had a fault, or was refused, unless the plan says that the user is missing there. */
-function isUnforeseen({ notes }: PlanSummary, call: Call): boolean {
-  const { fault, hsmIds, clusterId = '', outcome = 'done', user } = call
-  if (fault) return true
-  if (hsmIds === undefined || outcome === 'done') return false
-  const lacking = notes.flatMap((note) =>
-    note.type === 'missing-user' && note.user === user ? note.targets : [],
-  )
-  return !lacking.some((target) => [clusterId, ...hsmIds].some((id) => target.includes(id)))
+/** Tells whether a run warns that it can't copy a lost user, as when the source refuses the admin. */
+function isCopyGivenUp(event: RunEvent): boolean {
+  return event.type === 'warning' && String(event.message).includes("couldn't copy a lost user")
 }
 
-/** Says how the writes in one Region differ from its row in the plan, or returns null. */
+/** Tells whether a call had a fault, or was refused, unless the plan says that the user is missing there. */
+function isUnforeseen(plan: PlanSummary, call: Call): boolean {
+  const { fault, hsmIds, clusterId = '', outcome = 'done' } = call
+  if (fault) return true
+  if (hsmIds === undefined || outcome === 'done') return false
+  return !missingUsersIn(plan, [clusterId, ...hsmIds]).some(({ user }) => user === call.user)
+}
+
+/** Returns the commands that a run has sent to a Region, without the arguments of `syncUser`. */
+function commandsSentTo(region: string, events: readonly RunEvent[]): string[] {
+  return events.flatMap((event) =>
+    event.type === 'write' && event.region === region ? event.command.replace(/ \d.*/, '') : [],
+  )
+}
+
+/** Says how the commands that one Region has got differ from the plan, or returns null. */
 function describeDifference(
   plan: PlanSummary,
-  planned: StageRegion | undefined,
-  events: readonly RunEvent[],
+  region: string,
+  sent: readonly string[],
 ): string | null {
-  const named = planned?.commands ?? []
+  const named = plan.stages.flat().find((row) => row.region === region)?.commands ?? []
+  const missingUsers = missingUsersIn(plan, [region])
   const allowed = [
     ...named.map((command) => command.replace(WHERE_NEEDED, '')),
-    ...commandsInNotes(plan, planned),
+    ...missingUsers.flatMap((note) => commandsInNote(plan, note)),
   ]
-  // `syncUser` is reported with its arguments.
-  const sent = events.flatMap((event) =>
-    event.type === 'write' ? event.command.replace(/ \d.*/, '') : [],
-  )
   const unnamed = sent.find((command) => !allowed.includes(command))
   if (unnamed) return `sends ${unnamed}, but its plan has [${named}]`
-  // A plan doesn't know the password that a person gives, which a Region may have already.
-  if (plan.password === 'current' && sent.length === 0) return null
+  // The copy of a missing user may bring the right password, which saves the write after it.
+  if (missingUsers.length > 0) return null
   const unsent = named.find((command) => !command.endsWith(WHERE_NEEDED) && !sent.includes(command))
   return unsent ? `doesn't send ${unsent}, which its plan has` : null
 }
 
-/** Returns the commands that a plan's notes announce for the missing users of a Region. */
-function commandsInNotes({ notes, utility }: PlanSummary, planned?: StageRegion): string[] {
-  return notes.flatMap((note) => {
-    if (note.type !== 'missing-user' || planned === undefined) return []
-    if (!note.targets.some((target) => target.includes(planned.region))) return []
-    // The Region's own row must name a copy from a clone.
-    if (note.action === 'copy-from-clone') return []
-    // A user that is created on one HSM is copied to the others.
-    const { create, copy } = FOR_MISSING_USER[utility]
-    return note.action === 'copy' ? [copy] : [create, copy]
-  })
+/** Returns a plan's notes on the users that are missing in any of these Regions, clusters or HSMs. */
+function missingUsersIn({ notes }: PlanSummary, places: readonly string[]): MissingUserNote[] {
+  return notes
+    .filter((note) => note.type === 'missing-user')
+    .filter(({ targets }) => places.some((place) => targets.join().includes(place)))
+}
+
+/** Returns the commands that a note announces, beyond those in its Region's row. */
+function commandsInNote({ utility }: PlanSummary, { action }: MissingUserNote): string[] {
+  if (action === 'copy-from-clone') return []
+  const { create, copy } = FOR_MISSING_USER[utility]
+  // A user that is created on one HSM is copied to the others.
+  return action === 'copy' ? [copy] : [create, copy]
 }

@@ -34,10 +34,13 @@ test('the checker credits both of two failovers that write the same outage', asy
   expect(violation).toBeNull()
 })
 
-test('the checker notices a plan that lacks a command of its run', async () => {
+test.each([
+  ['lacks a command of its run', []],
+  ["has a command that its run doesn't send", ['user change-password', 'user replicate']],
+])('the checker notices a plan that %s', async (_, commands) => {
   const scenario = new Scenario(1)
-  scenario.editor.onPlan = (_, { stages }) => {
-    for (const region of stages.flat()) Object.assign(region, { commands: [] })
+  scenario.editor.onPlan = (_line, { stages }) => {
+    for (const region of stages.flat()) Object.assign(region, { commands })
   }
   await scenario.start({ command: 'rotate', skip: [] }).process.stopped()
   expect(scenario.checker.violation?.promise).toBe('of the plan')
