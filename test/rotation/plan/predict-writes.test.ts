@@ -26,6 +26,22 @@ test('a plan names no syncUser for a cluster that has refused the user', async (
   expect(sentWrites(world)).toEqual([`setPassword ${US}`, `setPassword ${EU}`])
 })
 
+test('a plan names no syncUser for a user whose password stays', async () => {
+  const world = await rotatedWorld({
+    utility: 'cmu',
+    clusters: [SOURCE, CLONE],
+    users: [USER, 'batch'],
+  })
+  const byHand = new Secret('chosen-by-hand')
+  world.hsms.setPassword(USER, byHand)
+  await world.run(checkFamily)
+  await world.change('repair', {
+    currentPasswords: [{ user: USER, source: world.sourceOf(byHand) }],
+  })
+  expect(plannedCommands(world)).toEqual(SETS_IN_BOTH)
+  expect(sentWrites(world)).not.toContain(`replicate ${EU}`)
+})
+
 test('a plan names no syncUser for an HSM on which the user has another ID', async () => {
   const users = [{ type: 'CU', name: USER, id: 9, password: FIRST_PASSWORD.reveal() } as const]
   const world = new World({ utility: 'cmu', clusters: [SOURCE, { ...CLONE, users }] })
