@@ -9,7 +9,7 @@ import { setUserRecord } from '../../family/state/document.js'
 import { generationWith } from '../../family/state/history.js'
 import type { HsmSession } from '../../hsm/api/hsm-client.js'
 import type { Target } from '../../hsm/api/target.js'
-import { goalOf } from './goal.js'
+import { forRegionOf } from '../plan/stages.js'
 import type { ClusterTargets } from './hsm-ledger.js'
 import { HsmWriter } from './hsm-writer.js'
 import { setAndVerify } from './target-writer.js'
@@ -65,7 +65,7 @@ export class AdminWriter extends HsmWriter {
     actor: Credential,
   ): Promise<Credential> {
     const { state, clusterId, targets } = cluster
-    const goal = goalOf(this.goals, cluster)
+    const goal = forRegionOf(this.goals, cluster)
     const credential = goal.credentials.find(({ user }) => !sameUser(user, actor.user))
     if (credential === undefined) throw new Error('a generation of the admins lacks one of them')
     await state.update((draft) => {

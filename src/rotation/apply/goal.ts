@@ -72,10 +72,3 @@ export function awaitsRestart(goal: RegionGoal): boolean {
 export function wasStopped({ stateBefore }: RegionGoal): boolean {
   return countsAsStopped(stateBefore)
 }
-
-/** Returns the goal of a cluster's Region. */
-export function goalOf(goals: readonly RegionGoal[], cluster: ActiveClusterWithState): RegionGoal {
-  const goal = goals.find(({ region }) => region.name === cluster.region)
-  if (goal === undefined) throw new Error(`${cluster.region} isn't part of this change`)
-  return goal
-}

@@ -12,6 +12,7 @@ import type { Target } from '../../hsm/api/target.js'
 import type { RegionWithUsers } from '../model/change-context.js'
 import { canCopyUser, hadVerifiedUser, isMissingOnCluster } from './lost-users.js'
 import type { Plan, TargetPlan } from './plan.js'
+import { forRegionOf } from './stages.js'
 
 /** A target from which users are copied, with its cluster. */
 interface SyncSource {
@@ -66,11 +67,8 @@ export class CopySources {
     const restoreSource = this.restoreSourceOf(cluster)
     if (restoreSource) return restoreSource
     if (!this.mayCopyPasswords) return { cluster, target: cluster.targets[0] }
-    const own = this.regions.find(({ region }) => region.name === cluster.region)
-    if (own === undefined) throw new Error(`${cluster.region} isn't part of this change`)
-    const sameGeneration = this.regions.filter(
-      ({ generation }) => generation.id === own.generation.id,
-    )
+    const { id } = forRegionOf(this.regions, cluster).generation
+    const sameGeneration = this.regions.filter(({ generation }) => generation.id === id)
     const [first = cluster] = sameGeneration
       .flatMap(({ clusters }) => clusters)
       .filter((candidate) => !this.restoreSourceOf(candidate))

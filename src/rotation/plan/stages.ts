@@ -106,6 +106,16 @@ export function regionNames(stage: readonly Pick<RegionWithUsers, 'region'>[]): 
   return stage.map(({ region }) => region.name)
 }
 
+/** Returns the plan or goal of a cluster's Region, from among those of a change. */
+export function forRegionOf<T extends RegionWithUsers>(
+  regions: readonly T[],
+  cluster: { readonly region: RegionName },
+): T {
+  const found = regions.find(({ region }) => region.name === cluster.region)
+  if (found === undefined) throw new Error(`${cluster.region} isn't part of this change`)
+  return found
+}
+
 /**
  * Tells whether the Regions change one stage at a time. Without `secret`, all Regions may get their
  * password from one place, so they change together unless `stages` is set.
