@@ -6,6 +6,8 @@ const PREVIOUS = 'AWSPREVIOUS'
 
 // Source: AWS Secrets Manager User Guide, "Quotas".
 const MAX_VERSIONS = 100
+/** The most staging labels that all versions of a secret can have together. */
+export const MAX_LABELS = 20
 const KEPT_SECONDS = 24 * 60 * 60
 
 /** The value of a secret's version: text, or binary data in base64. */
@@ -60,7 +62,7 @@ export class SecretVersions {
    * nothing. The first version always gets AWSCURRENT.
    * Source: AWS Secrets Manager API, `PutSecretValue`.
    * @param overwrites whether to replace a version with the same ID instead of comparing with it
-   * @throws {AwsError} if the ID has another value, or the quota refuses the version
+   * @throws {AwsError} if the ID has another value, or a quota refuses the version
    */
   put(version: Version, labels: readonly string[], overwrites = false): void {
     const { versionId, value } = version
@@ -71,6 +73,7 @@ export class SecretVersions {
       throw new AwsError('ResourceExistsException', message)
     }
     const current = this.#labels.get(CURRENT)
+    this.#requireRoomFor(labels)
     if (existing === undefined) this.#makeRoom(version.createdAt)
     this.#attach(current === undefined ? [...labels, CURRENT] : labels, versionId)
     this.#versions.set(versionId, version)
@@ -119,7 +122,13 @@ export class SecretVersions {
       const message = `RemoveFromVersionId can't be empty: staging label ${label} is attached to version ${labeledId}.`
       throw invalidParameterError(message)
     }
+    this.#requireRoomFor([label])
     this.#attach([label], to)
+  }
+
+  #requireRoomFor(labels: readonly string[]): void {
+    if (new Set([...this.#labels.keys(), ...labels]).size > MAX_LABELS)
+      throw new AwsError('LimitExceededException', `A secret has at most ${MAX_LABELS} labels.`)
   }
 
   #attach(labels: readonly string[], versionId: string): void {

@@ -5,13 +5,13 @@ import {
   CURRENT,
   invalidParameterError,
   invalidRequestError,
+  MAX_LABELS,
   type SimulatedSecretValue,
 } from './secret-versions.js'
 
 // The fields of a call to Secrets Manager. Source of the limits: its API reference.
 
 const MAX_VALUE_LENGTH = 65_536
-const MAX_LABELS = 20
 
 /** Returns the text or binary value of a call, or null if it has neither. */
 export function optionalSecretValue(call: AwsCall): SimulatedSecretValue | null {

@@ -64,6 +64,29 @@ describe('the simulated Secrets Manager', () => {
     expect(await readLabels(client)).toEqual({ [T1]: ['AWSPENDING', 'AWSCURRENT'] })
   })
 
+  test('a put moves only the labels that it names, and AWSPREVIOUS follows AWSCURRENT', async () => {
+    const client = clientInNewRegion()
+    await client.createSecret({ Name: ID })
+    await put(client, T1, 'one', 'AWSCURRENT', 'KEPT')
+    await put(client, T2, 'two', 'OTHER')
+    await client.putSecretValue({ SecretId: ID, ClientRequestToken: T3, SecretString: 'three' })
+    expect(await readLabels(client)).toEqual({
+      [T1]: ['KEPT', 'AWSPREVIOUS'],
+      [T2]: ['OTHER'],
+      [T3]: ['AWSCURRENT'],
+    })
+  })
+
+  test('all versions of a secret together have at most 20 labels', async () => {
+    const client = clientInNewRegion()
+    await client.createSecret({ Name: ID, SecretString: 'one' })
+    await put(client, T1, 'two', ...Array.from({ length: 19 }, (_, index) => `LABEL_${index}`))
+    const overQuota = { name: 'LimitExceededException' }
+    await expect(put(client, T2, 'three', 'ANOTHER')).rejects.toMatchObject(overQuota)
+    await expect(moveLabel(client, 'ANOTHER', undefined, T1)).rejects.toMatchObject(overQuota)
+    await put(client, T2, 'three', 'LABEL_0')
+  })
+
   test('moving AWSCURRENT requires the version that has it, which then gets AWSPREVIOUS', async () => {
     const client = clientInNewRegion()
     await client.createSecret({ Name: ID, SecretString: 'one', ClientRequestToken: T1 })
