@@ -18,6 +18,9 @@ import { awsError, isAccessDenied } from './errors.js'
 /** The longest time by which a read may lag behind a write, as lockstep's promises assume. */
 export const READ_LAG_MS = 5_000
 
+/** The staging label of the version that readers get by default. */
+export const CURRENT_LABEL = 'AWSCURRENT'
+
 /**
  * How many characters of AWS's error message are kept and searched for the secret's text. That is
  * more than an error shows.
@@ -107,7 +110,7 @@ export class AwsSecret {
       rotationEnabled: response.RotationEnabled === true,
       isEmpty: !Object.values(response.VersionIdsToStages ?? {})
         .flat()
-        .includes('AWSCURRENT'),
+        .includes(CURRENT_LABEL),
     }
   }
 
@@ -123,13 +126,13 @@ export class AwsSecret {
   }
 
   /**
-   * Reads the current version. The request names AWSCURRENT explicitly, because an IAM policy may
-   * allow only that stage.
-   * @returns null if the secret is empty or missing. Use `describe` to tell which.
+   * Reads the version with a staging label, by default the current one. The request names even
+   * AWSCURRENT explicitly, because an IAM policy may allow only that label.
+   * @returns null if no version has the label, or the secret is missing. Use `describe` to tell which.
    */
-  async read(): Promise<SecretVersion | null> {
+  async read(label: string = CURRENT_LABEL): Promise<SecretVersion | null> {
     const response = await this.#call('GetSecretValue', /^ResourceNotFound/, (client) =>
-      client.send(new GetSecretValueCommand({ SecretId: this.name, VersionStage: 'AWSCURRENT' })),
+      client.send(new GetSecretValueCommand({ SecretId: this.name, VersionStage: label })),
     )
     if (response === null) return null
     if (response.SecretString === undefined) {
@@ -143,15 +146,21 @@ export class AwsSecret {
   }
 
   /**
-   * Writes a new version, which becomes the current one. Writing an existing version again, with
-   * the same ID and text, changes nothing. An interruption such as Ctrl-C doesn't abort the
-   * request. If it did, the run wouldn't know whether its state was written, and couldn't release
-   * its leases.
-   * Source: AWS Secrets Manager API, `PutSecretValue` (`ClientRequestToken`).
+   * Writes a new version. Writing an existing version again, with the same ID and text, changes
+   * nothing. An interruption such as Ctrl-C doesn't abort the request. If it did, the run wouldn't
+   * know whether its state was written, and couldn't release its leases.
+   * Source: AWS Secrets Manager API, `PutSecretValue` (`ClientRequestToken`, `VersionStages`).
+   * @param labels the staging labels that move to the version, by default AWSCURRENT. A secret's
+   *   first version gets that label in any case.
    * @returns false if a version with this ID already exists with a different text
    */
-  async put({ id, text }: SecretVersion): Promise<boolean> {
-    const input = { SecretId: this.name, ClientRequestToken: id, SecretString: text.reveal() }
+  async put({ id, text }: SecretVersion, labels?: readonly string[]): Promise<boolean> {
+    const input = {
+      SecretId: this.name,
+      ClientRequestToken: id,
+      SecretString: text.reveal(),
+      ...(labels && { VersionStages: [...labels] }),
+    }
     const conflict = /^ResourceExists/
     const response = await this.#call('PutSecretValue', conflict, (client) =>
       this.aws

@@ -210,6 +210,14 @@ export const exceptFlag = Flags.string({
   multipleNonGreedy: true,
 })
 
+/** The repeatable flag `--restore` of the commands that copy keys. */
+export const restoreFlag = Flags.string({
+  summary: 'Copy the deleted keys with this label or reference, or "all"',
+  helpValue: 'KEY',
+  multiple: true,
+  multipleNonGreedy: true,
+})
+
 /** The flags that `dr failover` and `dr failback` share. */
 export const drFlags = {
   all: allFlag,

@@ -10,7 +10,10 @@ import { formatList } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { KeyGap, KeyListing, MissingKey, UnsharedKey } from '../family/keys/compare-keys.js'
 import { compareKeys } from '../family/keys/compare-keys.js'
+import { markDeletedKeys, RESTORE_ALL } from '../family/keys/deleted-keys.js'
 import { isOwnedBy, isPublicKey } from '../family/keys/keys.js'
+import { rememberKeys } from '../family/keys/remember-keys.js'
+import { readableRegions } from '../family/regions/region.js'
 import { Findings } from '../family/results/findings.js'
 import { credentialFor, identitiesWithoutPassword } from '../family/secrets/credentials.js'
 import type { FamilySettings } from '../family/settings/settings.js'
@@ -23,11 +26,15 @@ export interface KeySyncScope {
   readonly to: readonly RegionName[]
   /**
    * Whether `--yes` was given, so that no person confirms the plan. A key whose label exists at its
-   * destination is then held back.
+   * destination is then held back, and so is one that the source may have deleted.
    */
   readonly yes?: boolean | undefined
   /** The labels and references of the keys to leave out. */
   readonly except?: readonly string[] | undefined
+  /** The labels and references of the keys to copy even if someone has deleted them, or `all`. */
+  readonly restore?: readonly string[] | undefined
+  /** Whether to leave the key memories as they are. */
+  readonly dryRun?: boolean | undefined
 }
 
 /**
@@ -50,14 +57,16 @@ export interface KeyComparison extends KeySyncScope {
 }
 
 /**
- * Lists the keys in the Regions of `from` and `to`, and returns those to copy or to share.
+ * Lists the keys in the Regions of `from` and `to`, remembers them, and returns those to copy or to
+ * share.
  * @throws {LockstepError} `LOGIN_REFUSED` if a cluster refuses its applications' user
  */
 export async function compareInScope(
-  { settings }: FamilyContext,
+  family: FamilyContext,
   context: KeySyncContext,
-  { from, to, yes, except }: KeySyncScope,
+  { from, to, yes, except, restore = [], dryRun }: KeySyncScope,
 ): Promise<KeyComparison> {
+  const { settings, keyMemories } = family
   const listingFailures = new Findings(null)
   const emptyComparison = {
     from: [],
@@ -87,12 +96,28 @@ export async function compareInScope(
 
   // The sources come first, so that a gap's `from` is a source whenever a source has the key.
   const clusters = [...new Set([...sources, ...destinations])]
+  // A Region that the sync leaves out may know of a deletion too.
+  const memories = await settleAll(
+    readableRegions(context.allRegions).map(({ state }) => keyMemories.read(state)),
+  )
   const listingsByCluster = await settleAll(
     clusters.map((cluster) => listKeys(settings, context, cluster, listingFailures)),
   )
   const listings = listingsByCluster.flat()
-  const gaps = compareKeys(settings, listings).map((gap) =>
-    gap.kind === 'missing' && isExcepted(gap.key, except)
+  const remembered = await rememberKeys(family, memories, listings, {
+    command: 'sync',
+    from,
+    dryRun,
+  })
+  const isRestored = (key: TokenKey): boolean =>
+    restore.includes(RESTORE_ALL) || isNamed(key, restore)
+  const gaps = markDeletedKeys(
+    compareKeys(settings, listings),
+    listings,
+    remembered,
+    isRestored,
+  ).map((gap) =>
+    gap.kind === 'missing' && isNamed(gap.key, except)
       ? { ...gap, blocker: 'you have used --except' }
       : gap,
   )
@@ -100,17 +125,18 @@ export async function compareInScope(
   const missing = destinationGaps
     .filter((gap) => gap.kind === 'missing')
     .filter((gap) => from.includes(gap.from.region))
-    .map((gap) => (yes ? holdBackDuplicateLabel(gap) : gap))
+    .map((gap) => (yes ? holdBackDuplicateLabel(holdBackUnproven(gap)) : gap))
   const unshared = [
     ...destinationGaps
       .filter((gap) => gap.kind === 'unshared')
-      .filter((gap) => gap.sharedBy === 'sync' && !isExcepted(gap.key, except)),
+      .filter((gap) => gap.sharedBy === 'sync' && !isNamed(gap.key, except)),
     ...missing.flatMap((gap) => sharesNeededAfterCopy(gap, listings)),
   ]
   return {
     from: regionsOfClusters(sources),
     to: regionsOfClusters(destinations),
     except,
+    restore,
     listings,
     gaps,
     missing,
@@ -119,35 +145,35 @@ export async function compareInScope(
   }
 }
 
-/** Tells whether a value of `--except` is this key's label or reference. */
-export function isExcepted(
+/** Tells whether a value of `--except` or `--restore` is this key's label or reference. */
+export function isNamed(
   { label, reference }: Pick<TokenKey, 'label' | 'reference'>,
-  except: readonly string[] = [],
+  values: readonly string[] = [],
 ): boolean {
-  return except.includes(label) || except.includes(reference)
+  return values.includes(label) || values.includes(reference)
 }
 
 /** Returns the values of `--except` that name a key of this family. */
 export function knownExceptValues({ listings, except = [] }: KeyComparison): string[] {
   const keys = listings.flatMap((listing) => listing.keys)
-  return except.filter((value) => keys.some((key) => isExcepted(key, [value])))
+  return except.filter((value) => keys.some((key) => isNamed(key, [value])))
 }
 
-/** Returns the values of `--except` that name no key of any of these families. */
-export function unknownExceptValues(
+/** Returns the values of `--except` or `--restore` that name no key of any of these families. */
+export function unknownKeyNames(
   comparisons: readonly KeyComparison[],
-  except: readonly string[] = [],
+  values: readonly string[] = [],
 ): string[] {
-  const known = comparisons.flatMap(knownExceptValues)
-  return except.filter((value) => !known.includes(value))
+  const keys = comparisons.flatMap(({ listings }) => listings).flatMap((listing) => listing.keys)
+  return values.filter((value) => !keys.some((key) => isNamed(key, [value])))
 }
 
-/** Throws if a value of `--except` names no key, since a typo would bring a deleted key back. */
+/** Throws if a value of `--except` names no key, since a typo would copy the key that was meant. */
 export function requireExceptedExist(
   comparisons: readonly KeyComparison[],
   except: readonly string[] = [],
 ): void {
-  if (unknownExceptValues(comparisons, except).length === 0) return
+  if (unknownKeyNames(comparisons, except).length === 0) return
   throw new LockstepError(
     'USAGE',
     'a value of --except is neither the label nor the reference of a key',
@@ -180,6 +206,15 @@ export function narrowToConfirmed(confirmed: KeyComparison, latest: KeyCompariso
 function holdBackDuplicateLabel(gap: MissingKey): MissingKey {
   if (gap.blocker !== null || !gap.repeatsLabel) return gap
   return { ...gap, blocker: "the label wouldn't be unique there, which a person must confirm" }
+}
+
+/** Adds a blocker to the copy of a key that the source may have deleted. */
+function holdBackUnproven(gap: MissingKey): MissingKey {
+  if (gap.blocker !== null || gap.history !== 'unproven') return gap
+  return {
+    ...gap,
+    blocker: 'the source may have deleted the key, so a person must confirm its copy',
+  }
 }
 
 /** Returns a text that identifies a key on a cluster, from one comparison to the next. */

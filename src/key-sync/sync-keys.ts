@@ -17,6 +17,7 @@ import { formatList } from '../core/text/format.js'
 import { sanitizeUntrusted } from '../core/text/printable.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
+import { RESTORE_ALL } from '../family/keys/deleted-keys.js'
 import { readFamily } from '../family/regions/read-family.js'
 import { type RegionsByName, readableRegions } from '../family/regions/region.js'
 import { FailedResult, toCommandResult } from '../family/results/command-result.js'
@@ -29,7 +30,7 @@ import {
   type KeySyncScope,
   narrowToConfirmed,
   requireExceptedExist,
-  unknownExceptValues,
+  unknownKeyNames,
 } from './compare.js'
 import { KeyCopier } from './copy-keys.js'
 import { copyableKeys, hasWork, type KeySyncPlan, planKeySync } from './sync-plan.js'
@@ -53,7 +54,7 @@ export interface KeySyncRequest extends KeySyncScope {
 /**
  * Copies the keys that the families' users own to the running clusters that lack them. With
  * `alternate`, it also shares the inactive user's keys with the applications' user. It needs no
- * admin, and deletes nothing.
+ * admin, deletes nothing, and copies a deleted key only if `restore` names it.
  * @throws {LockstepError} `USAGE` if no family has a Region of `from` or `to`, or if it's skipped,
  *   and `INTERRUPTED` before any copy
  */
@@ -72,14 +73,12 @@ export async function syncKeys(
     throw nothingToCompareError(plans)
 
   const plansWithWork = plans.filter(hasWork)
-  const exceptWarnings = checkExcept(plans, request)
+  const warnings = [...checkExcept(plans, request), ...checkRestore(plans, request)]
   if (plansWithWork.length === 0)
-    for (const message of exceptWarnings) io.report({ type: 'warning', message })
+    for (const message of warnings) io.report({ type: 'warning', message })
   const summaries = plansWithWork.map((plan) => summarizeKeySync(plan, 'planned'))
   const isConfirmed =
-    plansWithWork.length > 0 &&
-    (await request.confirm(summaries, exceptWarnings)) &&
-    !request.dryRun
+    plansWithWork.length > 0 && (await request.confirm(summaries, warnings)) && !request.dryRun
   const unconfirmedOutcome = request.dryRun ? 'planned' : 'declined'
   const results = new Map(
     plans.map((plan) => [
@@ -120,10 +119,20 @@ export async function confirmAndSync(
 function checkExcept(plans: readonly KeySyncPlan[], { except, yes }: KeySyncRequest): string[] {
   if (plans.every(({ gaps }) => gaps.length === 0)) return []
   if (yes) requireExceptedExist(plans, except)
-  return unknownExceptValues(plans, except).map(
+  return unknownKeyNames(plans, except).map(
     (value) =>
       `--except "${sanitizeUntrusted(value)}" names no key. Unless you have deleted that key everywhere, look for a typo.`,
   )
+}
+
+/** Returns a warning for each value of `--restore` that names no key, and so brings none back. */
+function checkRestore(plans: readonly KeySyncPlan[], { restore = [] }: KeySyncRequest): string[] {
+  return unknownKeyNames(plans, restore)
+    .filter((value) => value !== RESTORE_ALL)
+    .map(
+      (value) =>
+        `--restore "${sanitizeUntrusted(value)}" names no key of the compared clusters. Look for a typo, or recover the key from a backup.`,
+    )
 }
 
 /** Returns the error for a sync in which no family could compare any keys, with the reason. */

@@ -11,9 +11,11 @@ import { formatList, pluralize } from '../core/text/format.js'
 import {
   countKeys,
   type KeyGap,
+  type KeyHistory,
   type MissingKey,
   type UnsharedKey,
 } from '../family/keys/compare-keys.js'
+import { oncePerDeletedKey, reportDeletedKeys } from '../family/keys/deleted-keys.js'
 import {
   CHECK_KEY_USERS_REMEDY,
   gapGroupId,
@@ -59,6 +61,8 @@ export interface SyncedKey {
   readonly sharedUsers: readonly string[]
   /** Whether a copy would leave `to` with several keys of this class and label. */
   readonly repeatsLabel: boolean
+  /** What earlier listings say of a key to copy. Null for a share. */
+  readonly history: KeyHistory | null
   readonly from: string
   readonly to: string
   /** The Region of `to`. */
@@ -102,6 +106,7 @@ export function concludeKeySync(
     gapFindings,
     gaps.filter((gap) => !('key' in gap && unfinishedIds.has(gapIdOf(gap)))),
   )
+  reportDeletedKeys(gapFindings, oncePerDeletedKey(gaps), plan)
   // The notes are left to `check`.
   const findings = [...gapFindings.all, ...summary.findings].filter(
     ({ severity }) => severity !== 'note',
@@ -185,6 +190,7 @@ function stepAfterSync(
     otherRemedy: remedy,
     omitsRotation: true,
     except: knownExceptValues(plan),
+    restore: plan.restore,
   })
 }
 
@@ -218,6 +224,7 @@ export function summarizeKeySync(
       owner,
       sharedUsers: userNamesOf(gap.key).filter((name) => name !== owner),
       repeatsLabel: isCopy && gap.repeatsLabel,
+      history: isCopy ? gap.history : null,
       from: formatCluster(isCopy ? gap.from : gap.to),
       to: formatCluster(gap.to),
       region: gap.to.region,

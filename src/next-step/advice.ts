@@ -30,6 +30,7 @@ export type Action =
       readonly from: Names
       readonly to?: Names
       readonly except?: Names | undefined
+      readonly restore?: Names | undefined
       readonly skip: Names
     }
   /** The remedy of an error or a finding, which may have no command. */
@@ -76,6 +77,8 @@ export interface FailbackAction extends ChangeFlags {
   readonly askFor?: readonly HsmUserRef[]
   /** The labels or references of the keys that aren't to be copied. */
   readonly except?: Names | undefined
+  /** The labels or references of the deleted keys that a person wants back, or `all`. */
+  readonly restore?: Names | undefined
   /** Whether to copy no keys at all. */
   readonly withoutKeys?: boolean
   /** Whether the command must name this family, although it would usually have `--all`. */

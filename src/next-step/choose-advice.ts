@@ -294,13 +294,19 @@ function adviseUpdatingAdmins({ requiredChanges }: AdviceInputs): Advice {
   }
 }
 
-function adviseKeySync({ status, requiredChanges, except, skip }: AdviceInputs): Advice {
+function adviseKeySync({ status, requiredChanges, except, restore, skip }: AdviceInputs): Advice {
   const working = regionsWhere(status, (condition) => condition === 'works')
   const sources = requiredChanges.flatMap((change) =>
     change.needs === 'keys' ? (change.from ?? working) : [],
   )
   return {
-    action: { type: 'keys sync', from: [...new Set(sources)], except, skip: skip.flagValues },
+    action: {
+      type: 'keys sync',
+      from: [...new Set(sources)],
+      except,
+      restore,
+      skip: skip.flagValues,
+    },
     reason: 'keys-missing',
   }
 }

@@ -44,6 +44,8 @@ export interface RunFacts {
   readonly canSyncKeys?: boolean
   /** The values of `--except` that any advised `keys sync` must repeat. */
   readonly except?: readonly string[]
+  /** The values of `--restore` that a sync of the missing keys must repeat. */
+  readonly restore?: readonly string[] | undefined
   /** Set if the screen is about something else, so that a rotation isn't worth a step. */
   readonly omitsRotation?: boolean
   /** Set if the command was a failover. */

@@ -1,6 +1,7 @@
 // The sentences of a family's next step. Nothing here decides what to do.
 
 import { formatList, uncapitalize } from '../core/text/format.js'
+import { RESTORE_INSTRUCTION } from '../family/keys/deleted-keys.js'
 
 const CHECK_NETWORK = "No Region answers, so check this host's network and HTTPS_PROXY first."
 const TYPE_SECRETS_PASSWORD = 'If you have changed the secret on purpose, type its password:'
@@ -59,13 +60,14 @@ const SENTENCES = {
   'failback-paused': 'Fail back again:',
 
   // Keys
-  'keys-missing': 'Sync the missing keys, unless they were deleted on purpose:',
+  'keys-missing': 'Sync the missing keys:',
   'keys-made-meanwhile': 'Copy any keys made since the failback:',
   'keys-unshared': "Share the other user's keys, and then fail over again:",
   'other-user-owns-keys':
     'The other user probably owns the keys. To switch the applications to that user, rotate:',
   'key-owner-refused': "Rotate, which gives the keys' owner a new password. Then fail back again:",
   'excepted-key-unknown': 'To see the missing keys, fail back again, and decline to copy them:',
+  'if-keys-deleted-by-mistake': RESTORE_INSTRUCTION,
   'if-keys-unneeded': 'If no application needs those keys, go on without them:',
 
   // Checks
@@ -177,7 +179,7 @@ function formatReason(reason: Reason): string {
     case 'too-few-hsms':
       return `Give ${names} the two HSMs that its applications need:`
     case 'new-clusters':
-      return `Before you send traffic to ${names}, sync the keys, except any that you have deleted on purpose:`
+      return `Before you send traffic to ${names}, sync the keys:`
     case 'keys-by-hand':
       return `Before you send traffic to ${names}, copy any missing keys there by hand.`
     case 'skipped':

@@ -38,6 +38,7 @@ function toCommand(action: Action, family: FamilyContext): AnyCommand | undefine
         from: action.from,
         to: action.to,
         except: action.except,
+        restore: action.restore,
         skip: action.skip,
       })
     case 'dr failover':
@@ -74,6 +75,7 @@ function toChangeCommand(
       return family.command(action.type, {
         skip,
         except: action.except,
+        restore: action.restore,
         'no-keys': action.withoutKeys,
         'current-password': promptsFor(action.askFor, family),
         ...(action.onlyThisFamily && { all: false }),

@@ -16,10 +16,12 @@ import {
 } from '../../src/dr/record/record-schema.js'
 import { unchangedResult } from '../../src/family/results/command-result.js'
 import { STATE_FORMAT, stateSchema } from '../../src/family/state/document.js'
+import { KEY_MEMORY_FORMAT, keyMemorySchema } from '../../src/family/state/key-memory.js'
 import { wasRefused } from '../../src/family/state/refusals.js'
 import { rotateAdmins } from '../../src/rotation/rotate-admins.js'
 import { errorOf } from '../assertions/errors.js'
 import { commandsIn, stepText } from '../assertions/screens.js'
+import { checkedWorld, overwriteMemory, sync } from '../family/keys/key-steps.js'
 import { projectPath } from '../harness/project.js'
 import { A, ADMIN_STATE, AP, EU, STATE, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
@@ -29,6 +31,7 @@ const FIXTURES = readdirSync(projectPath('fixtures/formats'))
 
 test.each([
   ['state', STATE_FORMAT, stateSchema],
+  ['key-memory', KEY_MEMORY_FORMAT, keyMemorySchema],
   ['record', RECORD_FORMAT, recordSchema],
 ] as const)("the %s's schema is that of format %d, and each format has an example", (name, format, schema) => {
   const published = readFileSync(projectPath(`docs/formats/${name}-${format}.schema.json`), 'utf8')
@@ -104,6 +107,26 @@ describe('a state', () => {
     world.cloud.write(EU, STATE, '{}')
     expect((await world.change('repair')).outcome).toBe('done')
     expect(world.state(EU)?.decisions).toEqual(world.state(US)?.decisions)
+  })
+})
+
+test.each(
+  FIXTURES.filter((file) => file.startsWith('key-memory-')),
+)('a key memory like %s knows its keys on any host, since their hash is fixed', async (file) => {
+  const world = await checkedWorld({ keys: [] })
+  overwriteMemory(world, EU, fixture(file))
+  const labels = ['deleted', 'deleted-elsewhere', 'unproven', 'hmac', 'new']
+  world.hsms.makeKey(AP, 'hmac')
+  world.hsms.setAttributes({ 'check-value': '' })
+  for (const label of labels.filter((each) => each !== 'hmac')) world.hsms.makeKey(AP, label)
+  for (const label of ['deleted-elsewhere', 'unproven']) world.hsms.makeKey(EU, label)
+  const { keys } = await sync(world, { to: [US] })
+  expect(Object.fromEntries(keys.map(({ label, history }) => [label, history]))).toEqual({
+    deleted: 'deleted',
+    'deleted-elsewhere': 'deleted',
+    unproven: 'unproven',
+    hmac: 'deleted',
+    new: 'new',
   })
 })
 

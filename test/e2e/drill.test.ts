@@ -94,6 +94,34 @@ test.each([
   expect(await runOnFleet(host, 'check')).toMatchObject({ exitCode: 0 })
 })
 
+test.each([
+  ['after a check has seen it', true, 6],
+  ['before any check', false, 4],
+])("the guide's script ends the outage without a key that was deleted %s", async (_, isSeen, exitCode) => {
+  await using fleet = await simulate(await fleetWithOnly(C))
+  const host = { env: fleet.env, cwd: fleet.dir }
+  const payments = { ...FAMILY, ...STANDBYS.cold.settings }
+  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify({ families: { payments } }))
+  await runOnFleet(host, 'rotate:start --yes')
+  await fleet.fault('extra-key', '--region', US, '--user', 'CU:app_crypto')
+  if (isSeen) await runOnFleet(host, 'check')
+  const { password } = await readSecretValue(fleet, US, 'hsm/payments/app_crypto')
+  const deletion = ['key', 'delete', '--filter', 'attr.label=signing', '--cluster-id', A]
+  const pin = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: `app_crypto:${password}` }
+  await spawnProgram(fleet.ready.cloudhsmCli, deletion, { env: pin }).ended
+
+  const [block] = blocksIn(sectionOf('Script a cold drill', 'docs/drills.md'), 'sh')
+  const script = `lockstep() { "$NODE" "$PROGRAM" "$@"; }\n${block}`
+  const env = { ...fleet.env, NODE: process.execPath, PROGRAM: projectPath('bin/run.js') }
+  expect(await spawnProgram('bash', ['-c', script], { ...host, env }).ended).toMatchObject({
+    exitCode,
+  })
+  const labels = fleet.keys().map((keys) => keys.map(({ attributes }) => attributes['label']))
+  expect(labels.map((each) => each.includes('signing'))).toEqual([false, false, true, true])
+  expect(labels.filter((each) => each.includes(`made-in-${US}`))).toHaveLength(4)
+  expect((await runOnFleet(host, 'status')).stdout).not.toContain('failed over')
+})
+
 testWith(
   'aws',
   "the runbook's quarterly check and drill work on two hosts without peering",

@@ -62,6 +62,12 @@ function keyErrors(findings: readonly Finding[]): string[] {
     .map(({ message }) => String(message))
 }
 
+function deletePrivateKeys({ hsms }: World): void {
+  for (const { hsm } of hsms.all)
+    for (const { reference, attributes } of hsm.keys.values())
+      if (attributes['class'] === 'private-key') hsm.keys.delete(reference)
+}
+
 function isSync(command: string): boolean {
   return command.includes('keys sync')
 }
@@ -206,6 +212,42 @@ describe('keys sync', () => {
       '',
       ...renderResults([result], KEYS_VIEW),
     ])
+  })
+
+  test.each([
+    ['label', { isPair: true, seed: 'former' }, 'pair'],
+    ['reference', { isPair: true, seed: 'pair' }, 'other'],
+  ])('holds back both halves of a pair if the %s of one is taken', async (_, options, label) => {
+    const world = await rotatedWorld(TWO_REGIONS)
+    world.hsms.makeKey(EU, label, options)
+    world.hsms.setAttributes({ 'check-value': '0x123456' })
+    deletePrivateKeys(world)
+    world.hsms.makeKey(US, 'pair', { isPair: true })
+    expect((await sync(world)).outcome).toBe('partial')
+    expect(world.hsms.labelsIn(EU)).toEqual([label])
+  })
+
+  test('with --yes, holds back both halves of a pair if the label of one would be there twice', async () => {
+    const world = await rotatedWorld(TWO_REGIONS)
+    for (const region of [US, EU])
+      world.hsms.makeKey(region, 'pair', { isPair: true, seed: 'former' })
+    deletePrivateKeys(world)
+    world.hsms.makeKey(US, 'pair', { isPair: true })
+    expect((await sync(world, { yes: true })).outcome).toBe('partial')
+    expect(world.hsms.labelsIn(EU)).toEqual(['pair'])
+  })
+
+  test.each([
+    [[EU]],
+    [[US, EU]],
+  ])("copies a private key although another user's public key in %s has its pair's label", async (regions) => {
+    const settings = { users: [{ type: 'CU', name: USER }] } as const
+    const world = await rotatedWorld({ ...TWO_REGIONS, users: [USER, 'outsider'], settings })
+    for (const region of regions)
+      world.hsms.makeKey(region, 'pair', { isPair: true, seed: 'other', owner: 'outsider' })
+    world.hsms.makeKey(US, 'pair', { isPair: true })
+    await sync(world, { yes: true })
+    expect(world.hsms.hasKey(USER, EU)).toBe(true)
   })
 
   test("copies a second key with a label only for a person, who sees the key's users", async () => {
@@ -587,7 +629,7 @@ test("a sync's step repeats the values of --except that name a key", async () =>
 
 test.each([
   ['deleted', /! --except "deleted" names no key.*$/, LABELS],
-  ['pair', /add --except with its label.$/, ['aes']],
+  ['pair', /! You have used --except[^!]*$/, ['aes']],
 ])('without --yes, the plan for --except %s ends with %s', async (value, ending, labels) => {
   const world = await withNewKeys()
   await sync(world, {

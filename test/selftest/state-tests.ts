@@ -63,6 +63,28 @@ export function describeStateTests(start: () => Promise<StandIns>): void {
       }
     })
 
+    test('shares its secret with a key memory, which only one of the runs that race writes', async () => {
+      await takeLease(await openState(secret), 'a')
+      for (const race of [1, 2]) {
+        const memories = (await Promise.all([1, 2].map(() => openState(secret)))).map((state) =>
+          state.labeled('keys'),
+        )
+        const read = await Promise.all(
+          memories.map(async (memory) => ({ memory, after: await memory.read() })),
+        )
+        const written = await Promise.all(
+          read.map(({ memory, after }, index) =>
+            memory.write(after, new Secret(`${race} ${index}`)),
+          ),
+        )
+        const stored = await secret.read('LOCKSTEP_KEYS')
+        expect(written.map(({ id }) => id)).toEqual([stored?.id, stored?.id])
+        expect(stored?.text.reveal()).toMatch(new RegExp(`^${race} `))
+        await takeLease(await openState(secret), 'a')
+      }
+      expect((await openState(secret)).document.revision).toBe(3)
+    })
+
     test('stays as it is if a run goes on long after it was taken over', async () => {
       const late = await openState(secret)
       await takeLease(late, 'late')

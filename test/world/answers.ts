@@ -79,8 +79,10 @@ export function mergeKeyListings(lists: readonly (readonly ListedKey[])[]): Toke
       owner,
       identity: JSON.stringify([
         attributes['class'],
+        attributes['key-type'],
+        String(attributes['check-value']).replace(/^0x/, ''),
         attributes['label'],
-        attributes['check-value'],
+        String(attributes['id']).replace(/^0x/, ''),
       ]),
       checkValue: String(attributes['check-value']) || null,
       uses: signing === copies.length ? ['sign'] : [],

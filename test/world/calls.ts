@@ -7,6 +7,8 @@ export interface CallDetails {
   readonly region?: string
   /** The name of the secret. */
   readonly secret?: string | undefined
+  /** The first staging label that the call names, such as `LOCKSTEP_KEYS`. */
+  readonly label?: string | undefined
   readonly clusterId?: string
   /** The HSMs that it's sent to. */
   readonly hsmIds?: readonly string[]
@@ -70,7 +72,7 @@ export type Fault = (typeof FAULTS)[number]
 
 /** A filter that matches the calls that have all of its values. */
 export type CallPattern = Partial<
-  Pick<Call, 'name' | 'region' | 'secret' | 'clusterId' | 'user' | 'pid' | 'outcome'>
+  Pick<Call, 'name' | 'region' | 'secret' | 'label' | 'clusterId' | 'user' | 'pid' | 'outcome'>
 >
 
 /** The names of the calls that change a user on an HSM. */

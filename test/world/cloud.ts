@@ -47,12 +47,12 @@ export class Cloud {
   }
 
   /**
-   * Returns what a secret really has, however stale reads are. It's null if the secret is empty.
+   * Returns what a secret really has, however stale reads are. It's null if no version has the label.
    */
-  read(region: string, name: string): string | null {
+  read(region: string, name: string, label = CURRENT): string | null {
     const { versions } = this.secrets.get({ account: ACCOUNT, region }, name)
-    if (versions.versionWithLabel(CURRENT) === undefined) return null
-    const { value } = versions.get(null, CURRENT)
+    if (versions.versionWithLabel(label) === undefined) return null
+    const { value } = versions.get(null, label)
     return 'SecretString' in value ? value.SecretString : null
   }
 
@@ -136,7 +136,8 @@ export class Cloud {
     const { input } = command
     const name = command.constructor.name.replace('Command', '')
     const secret = input['SecretId']?.toString().replace(/^arn:.*:secret:(.*)-.{6}$/, '$1')
-    const answer = await process.call({ name, region, secret }, (call) =>
+    const [label] = [input['VersionStage'] ?? input['VersionStages'] ?? []].flat() as string[]
+    const answer = await process.call({ name, region, secret, label }, (call) =>
       this.unreachable.has(region) ? null : this.#answer(call, region, input),
     )
     if (answer === null) throw Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' })

@@ -125,6 +125,13 @@ export class Hsms implements CloudHsmState {
     for (const { hsm } of this.in(place)) for (const key of keys) hsm.keys.set(key.reference, key)
   }
 
+  /** Deletes the keys with a label from every HSM of a place, as their owner does. */
+  deleteKey(label: string, place?: string): void {
+    for (const { hsm } of this.in(place))
+      for (const { reference, attributes } of hsm.keys.values())
+        if (attributes['label'] === label) hsm.keys.delete(reference)
+  }
+
   /** Returns the labels of the keys that every HSM of a place has, sorted. A pair has two. */
   labelsIn(place: string): string[] {
     const hsms = this.in(place).map(({ hsm }) => hsm)

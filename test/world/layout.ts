@@ -79,6 +79,8 @@ export const FIRST_PASSWORD = new Secret('first-password')
 export const ADMIN_PASSWORD = new Secret('password-of-admin')
 /** The name of the secret that holds the users' state in each Region. */
 export const STATE = 'lockstep/payments'
+/** The staging label of the key memory in that secret. */
+export const KEY_MEMORY = 'LOCKSTEP_KEYS'
 /** The name of the secret that `admin-password` refers to in each Region. */
 export const ADMIN_SECRET = 'hsm-admin/payments'
 /** The name of the secret that holds the admins' state, in a layout with `secondAdmin`. */

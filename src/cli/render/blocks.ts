@@ -114,7 +114,7 @@ function hasContent(block: Block): boolean {
  */
 function capitalizeFragment(headline: string): string {
   return headline.replace(
-    /^(the|there|this|no|only|another|you|whoever|can't|couldn't) /,
+    /^(the|there|this|no|only|another|you|someone|whoever|can't|couldn't) /,
     capitalize,
   )
 }

@@ -22,7 +22,7 @@ import type { ResultView } from './command-result.js'
 import { verdictOnBatch } from './command-result.js'
 import { errorProblem } from './errors.js'
 import { listProblems, problemsOf } from './findings.js'
-import { formatKeyCounts, renderKeyPlan } from './keys.js'
+import { describeLeftOutKeys, formatKeyCounts, renderKeyPlan } from './keys.js'
 
 /** Whether applications can use a Region, in words that follow its name. */
 const CONDITION_VERDICTS: Record<Condition, Verdict> = {
@@ -264,8 +264,13 @@ function verdictOnFailback(failbacks: readonly FailbackResult[], count: number):
     return { tone: 'failed', text: 'Paused the failback. Leave the traffic where it is.' }
   }
   const text = describeEnded(ended)
-  if (ended.some(({ findings }) => readinessOf(findings) !== 'ready'))
-    return { tone: 'warning', text: `${text}, with work left to do` }
+  if (ended.some(({ findings }) => readinessOf(findings) !== 'ready')) {
+    const leftOut = describeLeftOutKeys(ended.flatMap(({ keys }) => keys))
+    return {
+      tone: 'warning',
+      text: `${text}, ${leftOut ? `but ${leftOut}` : 'with work left to do'}`,
+    }
+  }
   const advice = ended.every(listReturned)
     ? '. Once applications run there, move traffic back.'
     : ''

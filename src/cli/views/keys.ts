@@ -1,8 +1,9 @@
 // The plan and the last screen of `keys sync`.
 
-import { groupBy } from '../../core/collections.js'
-import { capitalize, formatList, pluralize } from '../../core/text/format.js'
+import { distinctBy, groupBy } from '../../core/collections.js'
+import { capitalize, formatList, pluralize, shortenList } from '../../core/text/format.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
+import type { KeyHistory } from '../../family/keys/compare-keys.js'
 import type { KeySyncResult, SyncedKey } from '../../key-sync/sync-result.js'
 import { isKeySynced } from '../../key-sync/sync-result.js'
 import type { Block } from '../render/blocks.js'
@@ -18,7 +19,16 @@ import { markSimulated } from './plan.js'
 const DUPLICATE_LABEL_WARNING =
   "These labels wouldn't be unique there, so applications may find the wrong key"
 const DELETED_KEY_WARNING =
-  'This also brings back keys that you deleted on purpose. To leave a key out, add --except with its label.'
+  "lockstep can't tell whether these keys are new, or were deleted on the source. To leave one out, add --except with its label."
+
+/** What a plan says of the keys to copy that aren't simply new. */
+const HISTORY_WARNINGS: Readonly<Record<KeyHistory, string | false>> = {
+  new: false,
+  unknown: DELETED_KEY_WARNING,
+  unproven: DELETED_KEY_WARNING,
+  deleted: false,
+  restored: 'Someone has deleted these keys, and --restore brings them back',
+}
 
 /** Renders the plans of all families, with every key. */
 export function renderKeyPlan(
@@ -28,7 +38,7 @@ export function renderKeyPlan(
   const lists = plans.flatMap(({ family, keys, simulated = false }) => {
     const groups = groupBy(
       keys,
-      (key) => `${describeDirection(key)} ${key.reason} ${key.repeatsLabel}`,
+      (key) => `${describeDirection(key)} ${key.reason} ${key.repeatsLabel} ${key.history}`,
     )
     return [...groups.values()].map((group) => {
       const [first] = group
@@ -38,13 +48,21 @@ export function renderKeyPlan(
       return [
         new Headline(null, String(markSimulated(title, simulated))),
         describeDirection(first),
-        ...warnings(first.reason ?? (first.repeatsLabel && DUPLICATE_LABEL_WARNING)),
+        ...warnAboutKey(first),
         new Table(['Label', 'Class', 'Reference', 'Owner', 'Shared with'], group.map(cellsOfKey)),
       ]
     })
   })
-  const hasCopies = plans.some(({ keys }) => keys.some(({ shareWith }) => shareWith === null))
-  return paragraphs(...lists, warnings(hasCopies && DELETED_KEY_WARNING, ...otherWarnings))
+  return paragraphs(...lists, warnings(...otherWarnings))
+}
+
+/** Returns why a key isn't copied, or else what a person should know before confirming its copy. */
+function warnAboutKey({ reason, repeatsLabel, history }: SyncedKey): Block[] {
+  if (reason !== null) return warnings(reason)
+  return warnings(
+    repeatsLabel && DUPLICATE_LABEL_WARNING,
+    history !== null && HISTORY_WARNINGS[history],
+  )
 }
 
 /** Says what the plans would do, such as `Copy 40 keys to us-east-1`. It's also their question. */
@@ -105,11 +123,29 @@ export function formatKeyCounts(keys: readonly SyncedKey[]): string {
     .join(', ')
 }
 
+/** Says which keys were held back, such as `left out 1 deleted key: "old"`. Empty if none were. */
+export function describeLeftOutKeys(keys: readonly SyncedKey[]): string {
+  const heldBack = keys.filter(({ result }) => result === 'held-back')
+  const leftOut = distinctBy(heldBack, ({ label, reference }) => `${reference} ${label}`)
+  if (leftOut.length === 0) return ''
+  const noun = leftOut.every(({ history }) => history === 'deleted') ? 'deleted key' : 'key'
+  const names = leftOut.map(({ label, reference }) =>
+    label === '' ? reference : `"${sanitizeUntrusted(label)}"`,
+  )
+  return `left out ${pluralize(leftOut.length, noun)}: ${shortenList([...new Set(names)], ', ', 2)}`
+}
+
 /** Sums up copies and shares, such as `Copy 40 keys to us-east-1, and share 2 keys`. */
 function describeTotals(keys: readonly SyncedKey[], copyVerb: string, shareVerb: string): string {
   const copies = keys.filter(({ shareWith }) => shareWith === null)
+  const restored = distinctBy(
+    copies.filter(({ history }) => history === 'restored'),
+    ({ reference }) => reference,
+  )
+  const including =
+    restored.length > 0 ? `, including ${pluralize(restored.length, 'deleted key')}` : ''
   const totals = [
-    copies.length > 0 && `${copyVerb} ${formatKeyCounts(copies)}`,
+    copies.length > 0 && `${copyVerb} ${formatKeyCounts(copies)}${including}`,
     copies.length < keys.length && `${shareVerb} ${pluralize(keys.length - copies.length, 'key')}`,
   ]
   return capitalize(totals.filter(Boolean).join(', and '))

@@ -1,6 +1,13 @@
 import { Flags } from '@oclif/core'
 import { ChangeCommand } from '../../cli/change-command.js'
-import { allFlag, currentPasswordFlag, drFlags, exceptFlag, familyArg } from '../../cli/flags.js'
+import {
+  allFlag,
+  currentPasswordFlag,
+  drFlags,
+  exceptFlag,
+  familyArg,
+  restoreFlag,
+} from '../../cli/flags.js'
 import { failbackView, labelKeyQuestion, renderKeyPreview } from '../../cli/views/failover.js'
 import { keyPlanHeadline, renderKeyPlan } from '../../cli/views/keys.js'
 import { LockstepError } from '../../core/errors/errors.js'
@@ -12,7 +19,7 @@ import type { KeySyncResult } from '../../key-sync/sync-result.js'
 export default class DrFailback extends ChangeCommand {
   static override summary = 'Bring the lost Regions back, and end the outage.'
   static override description =
-    'Run it before applications start in a returning Region. It gives that Region the current password, and with CloudHSM CLI copies the keys that any Region lacks. Only then do your hooks start applications there. Afterward, scheduled rotations go on.'
+    'Run it before applications start in a returning Region. It gives that Region the current password, and with CloudHSM CLI copies the keys that any Region lacks, except deleted ones. Only then do your hooks start applications there. Afterward, scheduled rotations go on.'
   static override examples = [
     'lockstep dr failback payments',
     'lockstep dr failback --all --reason drill-Q1 --out drill.html',
@@ -21,6 +28,7 @@ export default class DrFailback extends ChangeCommand {
   static override flags = {
     ...drFlags,
     except: exceptFlag,
+    restore: restoreFlag,
     'no-keys': Flags.boolean({ summary: "Don't copy keys; needs no route to a healthy standby" }),
     'current-password': currentPasswordFlag,
     all: { ...allFlag, exclusive: ['current-password'] },
@@ -28,7 +36,7 @@ export default class DrFailback extends ChangeCommand {
 
   async run(): Promise<IncidentRecord | undefined> {
     const { args, flags } = await this.parse(DrFailback)
-    const { yes, except, 'current-password': currentPasswords } = flags
+    const { yes, except, restore, 'current-password': currentPasswords } = flags
     const recorder = await this.startRecording('failback', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
     const all = families.names.length > 1
@@ -47,7 +55,15 @@ export default class DrFailback extends ChangeCommand {
       recorder.addPlan(plan.family, headline, isConfirmed)
       return isConfirmed
     }
-    const options = { all, yes, except, currentPasswords, keys: !flags['no-keys'], confirmKeys }
+    const options = {
+      all,
+      yes,
+      except,
+      restore,
+      currentPasswords,
+      keys: !flags['no-keys'],
+      confirmKeys,
+    }
     const results = await failBack(families, { ...request, ...options })
     const preview = renderKeyPreview(results)
     if (preview.length > 0) {

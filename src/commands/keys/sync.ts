@@ -5,6 +5,7 @@ import {
   exceptFlag,
   familyArg,
   regionFlag,
+  restoreFlag,
   settingsFlags,
   skipFlag,
   transcriptFlag,
@@ -19,7 +20,7 @@ import { syncKeys } from '../../key-sync/sync-keys.js'
 export default class KeysSync extends ChangeCommand {
   static override summary = 'Copy keys to the clusters that lack them.'
   static override description =
-    "It lists the missing keys, and asks. Then it copies them with CloudHSM CLI's key replicate, and confirms that by a listing. With alternating users, it also shares the inactive user's keys with the other. It needs no admin's password, and deletes nothing, so a key that you have deleted in only one Region comes back. If it's interrupted, run it again."
+    "It lists the missing keys, and asks. Then it copies them with CloudHSM CLI's key replicate, and confirms that by a listing. With alternating users, it also shares the inactive user's keys with the other. It needs no admin's password, and deletes nothing. A key that someone has deleted in any Region is copied only if --restore names it. If it's interrupted, run it again."
   static override examples = [
     'lockstep keys sync payments',
     'lockstep keys sync payments --from eu-west-1 --to us-east-1 --dry-run',
@@ -42,6 +43,7 @@ export default class KeysSync extends ChangeCommand {
     yes: yesFlag,
     'dry-run': dryRunFlag,
     except: exceptFlag,
+    restore: restoreFlag,
     ...settingsFlags,
     transcript: transcriptFlag,
   }
@@ -61,6 +63,7 @@ export default class KeysSync extends ChangeCommand {
       dryRun: flags['dry-run'],
       yes: flags.yes,
       except: flags.except,
+      restore: flags.restore,
       confirm: (plans, warnings) =>
         this.confirm(renderKeyPlan(plans, warnings), `${keyPlanHeadline(plans)}?`),
     })

@@ -27,6 +27,7 @@ export const COMMANDS_WITH_PLAN = {
   'dr failback': [
     'current-password',
     'except',
+    'restore',
     'no-keys',
     'skip',
     'take-over',
@@ -35,7 +36,7 @@ export const COMMANDS_WITH_PLAN = {
     'out',
   ],
   'dr failover': ['lost', 'start', 'skip', 'all', 'reason', 'out'],
-  'keys sync': ['from', 'to', 'except', 'skip'],
+  'keys sync': ['from', 'to', 'except', 'restore', 'skip'],
   repair: ['current-password', 'restart', 'skip', 'take-over'],
   'rotate admin': ['take-over'],
   'rotate resume': ['skip', 'take-over', 'all'],

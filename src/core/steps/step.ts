@@ -35,14 +35,19 @@ export type RequiredChange =
  */
 export type Remedy = ManualRemedy | RequiredChange
 
-/** Something that a person does about a finding: a sentence, or a step that changes no HSM. */
-export type ManualRemedy = string | Step<LockstepCommand<CommandWithoutPlan> | ExternalCommand>
+/**
+ * Something that a person does about a finding: a sentence, or a step that changes no HSM. Only the
+ * step's alternative, which a person must choose, may change one.
+ */
+export type ManualRemedy =
+  | string
+  | (Step & Pick<Step<LockstepCommand<CommandWithoutPlan> | ExternalCommand>, 'command'>)
 
 /** Joins two steps. The second continues the first, or is its alternative if that has a command. */
 export function joinSteps(first: Step | null, second: Step | null): Step | null {
   if (first === null || second === null) return first ?? second
   if (first.command === undefined)
-    return { ...second, instruction: `${first.instruction} ${second.instruction}` }
+    return { ...first, ...second, instruction: `${first.instruction} ${second.instruction}` }
   return { ...first, alternative: first.alternative ?? { ...second, alternative: undefined } }
 }
 

@@ -1,6 +1,7 @@
 // The advice after a failback that has run, whether it has ended the outage or has paused.
 
 import { LockstepError, type Message } from '../../core/errors/errors.js'
+import { RESTORE_ALL } from '../../family/keys/deleted-keys.js'
 import { isAboutKeys } from '../../family/results/findings.js'
 import {
   type Advice,
@@ -33,6 +34,9 @@ export class UnsyncedKeysError extends LockstepError {
   }
 }
 
+/** The error that pauses a failback because someone has deleted every key of a returning user. */
+export class WipedUserError extends LockstepError {}
+
 /**
  * Returns what to do after a failback. That is the advice after any change, except where the
  * failback knows more: which keys are missing, and that the traffic hasn't moved back yet.
@@ -48,14 +52,9 @@ export function adviceAfterFailback(
   if (outcome === 'done' || !advice) return null
   const { action } = advice
 
-  if (action.type === 'dr failback' && error instanceof UnsyncedKeysError) {
-    return {
-      ...(adviceForRefusedKeyOwner(inputs, error) ?? advice),
-      alternative: error.references ? adviseLeavingKeys(action, error.references) : undefined,
-    }
-  }
-  if (action.type === 'dr failback' && action.except && error?.code === 'USAGE')
-    return { action: { ...action, except: undefined }, reason: 'excepted-key-unknown' }
+  const forKeys =
+    action.type === 'dr failback' && adviceForKeys(inputs, { ...advice, action }, error)
+  if (forKeys) return forKeys
 
   // A rollback is for one family, so it's no alternative to a resume of all.
   if (action.type === 'rotate resume' && inputs.family.suggestsAll(action.type))
@@ -69,6 +68,28 @@ export function adviceAfterFailback(
   const mayStopApplications = command === 'repair' || command === 'rotate start'
   const mustWait = mayStopApplications && !inputs.status.outage && !lacksKeys
   return mustWait ? withPrecondition('traffic-back', advice) : advice
+}
+
+/** Adapts the advice to fail back again if keys, or a value of `--except`, have caused the pause. */
+function adviceForKeys(
+  inputs: AdviceInputs,
+  again: Advice & { readonly action: FailbackAction },
+  error: LockstepError | null,
+): Advice | null {
+  const { action } = again
+  if (error instanceof UnsyncedKeysError) {
+    return {
+      ...(adviceForRefusedKeyOwner(inputs, error) ?? again),
+      alternative: error.references ? adviseLeavingKeys(action, error.references) : undefined,
+    }
+  }
+  if (error instanceof WipedUserError) {
+    const restoring = { ...action, restore: [RESTORE_ALL], onlyThisFamily: true }
+    return { ...again, alternative: { action: restoring, reason: 'if-keys-deleted-by-mistake' } }
+  }
+  if (action.except && error?.code === 'USAGE')
+    return { action: { ...action, except: undefined }, reason: 'excepted-key-unknown' }
+  return null
 }
 
 /**

@@ -21,7 +21,7 @@ type KeyPreview = Pick<KeySyncResult, 'keys' | 'findings'>
  */
 export async function previewKeys(
   { family, regions, request: { skip }, summary }: PlannedChange,
-  { keys: wantsKeys = true, yes, except, all }: FailbackKeyOptions,
+  { keys: wantsKeys = true, yes, except, restore, all }: FailbackKeyOptions,
 ): Promise<KeyPreview> {
   if (!wantsKeys) return withoutList('With --no-keys, the failback compares and copies no keys')
   if (!summary.copiesKeys)
@@ -36,7 +36,7 @@ export async function previewKeys(
         skipped: skip.flagValues,
         withContext: (work) => withKeySyncContext(family, names, skip, work),
       },
-      { from: names, to: names, yes, except },
+      { from: names, to: names, yes, except, restore, dryRun: true },
     ),
   )
   if (plan instanceof LockstepError) {

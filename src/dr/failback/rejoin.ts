@@ -10,7 +10,8 @@
 //    outage tells the operator that the traffic can move back.
 //
 // If a key can't be copied, or a person declines, `UnsyncedKeysError` pauses the failback. It
-// doesn't wait for the keys of `--except`, and compares none with `--no-keys` or with CMU.
+// doesn't wait for deleted keys or those of `--except`, and compares none with `--no-keys` or with
+// CMU.
 
 import { distinctBy } from '../../core/collections.js'
 import { Listing, LockstepError, Message, Quotation, settleAll } from '../../core/errors/errors.js'
@@ -24,12 +25,13 @@ import { CHECK_KEY_USERS_REMEDY, COPY_BY_HAND_REMEDY } from '../../family/keys/k
 import { formatKey, isOwnedBy } from '../../family/keys/keys.js'
 import { type Finding, Findings } from '../../family/results/findings.js'
 import { hasAllCredentials } from '../../family/secrets/credentials.js'
+import type { ClusterSettings } from '../../family/settings/settings.js'
 import { type Outage, storedReason } from '../../family/state/document.js'
 import { endOutage, outagesSinceFailback } from '../../family/state/outages.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { type KeySyncContext, withCredentials } from '../../key-sync/clusters.js'
 import {
-  isExcepted,
+  isNamed,
   type KeySyncScope,
   knownExceptValues,
   requireExceptedExist,
@@ -45,9 +47,10 @@ import type {
 import { regionNames } from '../../rotation/plan/stages.js'
 import { UnsyncedKeysError } from './after-failback.js'
 import { checkAlternatingUsers, checkReturningClusters } from './returning-clusters.js'
+import { requireNotWiped } from './wiped-user.js'
 
 /** The options of `dr failback` that concern keys. */
-export interface FailbackKeyOptions extends Pick<KeySyncScope, 'yes' | 'except'> {
+export interface FailbackKeyOptions extends Pick<KeySyncScope, 'yes' | 'except' | 'restore'> {
   /** Whether to compare and copy keys. It defaults to true, and is false for `--no-keys`. */
   readonly keys?: boolean | undefined
   /**
@@ -171,7 +174,7 @@ export class FailbackRejoin implements RejoinHandler {
    */
   async #planKeySync(run: RejoinContext): Promise<KeySyncPlan | null> {
     const { family, sessions, regions } = run
-    const { yes, except, all } = this.request
+    const { yes, except, restore, all } = this.request
     if (!this.copiesKeys || !capabilitiesOf(sessions.client.utility).listsKeys) return null
     const runningRegions = regions.filter(({ clusters }) => clusters.length > 0)
     const regionWithoutPassword = runningRegions.find(
@@ -189,10 +192,11 @@ export class FailbackRejoin implements RejoinHandler {
         skipped: [],
         withContext: (work) => openKeySyncContext(run).then(work),
       },
-      { from: names, to: names, yes, except },
+      { from: names, to: names, yes, except, restore },
     )
     if (!all && plan.missing.length > 0) requireExceptedExist([plan], except)
     this.knownExcept = knownExceptValues(plan)
+    requireNotWiped(plan, this.returning)
     return plan
   }
 
@@ -206,14 +210,16 @@ export class FailbackRejoin implements RejoinHandler {
   ): Promise<KeySyncResult> {
     const sync = await confirmAndSync(plan, this.request.confirmKeys)
     this.syncs.push(sync)
-    const missing = sync.keys.filter((key) => !isKeySynced(key) && !isExcepted(key, plan.except))
+    const missing = sync.keys.filter(
+      (key) => !isKeySynced(key) && key.history !== 'deleted' && !isNamed(key, plan.except),
+    )
     const unsyncedKeys = missing.filter((key) => regions.includes(key.region))
     if (unsyncedKeys.length === 0) return sync
     if (sync.error) throw sync.error
     if (sync.outcome === 'declined') {
       // We don't know which key made the person decline, so the next step can't fill in `--except`.
       const message = describeUnsyncedKeys('you declined to copy', missing)
-      const instruction = 'If a key was deleted on purpose, add --except with its label.'
+      const instruction = 'To leave a key out, add --except with its label.'
       throw new UnsyncedKeysError(message, null).appendRemedy({ instruction })
     }
 
@@ -257,7 +263,7 @@ function remedyForUnsyncedKeys(
 function lacksOwner({ family, listings }: KeySyncPlan, { key, from, to }: MissingKey): boolean {
   const clustersWithOwner = listings
     .filter(({ user }) => isOwnedBy(key, user))
-    .map(({ cluster }) => cluster)
+    .map(({ cluster }): ClusterSettings => cluster)
   const isOwnedByFamily = family.settings.users.some((user) => isOwnedBy(key, user))
   return isOwnedByFamily && !(clustersWithOwner.includes(from) && clustersWithOwner.includes(to))
 }

@@ -13,6 +13,7 @@ import { isoTime } from '../../core/io/clock.js'
 import type { Step } from '../../core/steps/step.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import { countKeys } from '../../family/keys/compare-keys.js'
+import { rememberKeys } from '../../family/keys/remember-keys.js'
 import type { Condition } from '../../family/regions/condition.js'
 import {
   CONDITIONS,
@@ -42,11 +43,14 @@ export interface TimedRegionHealth extends RegionHealth {
   readonly workedAt: string | null
 }
 
-/** Logs in to a Region with its applications' password, unless a change has stopped them. */
+/**
+ * Logs in to a Region with its applications' password, unless a change has stopped them. It
+ * remembers any keys that it lists, so that the failback can tell a backup's keys from new ones.
+ */
 export async function checkRemainingRegion(
   family: FamilyContext,
   name: RegionName,
-  request: Partial<RegionCheckRequest>,
+  request: Partial<RegionCheckRequest> & { readonly dryRun: boolean | undefined },
 ): Promise<TimedRegionHealth> {
   const { settings } = family
   const listed = request.listed ?? (await catchExpected(family.listClusters(name)))
@@ -58,6 +62,10 @@ export async function checkRemainingRegion(
     ...(!isStarted && { keys: settings.alternate }),
     isFailover: true,
   })
+  if (health.keyMemory && health.keys.length > 0) {
+    const options = { command: 'failover', dryRun: request.dryRun } as const
+    await rememberKeys(family, [await health.keyMemory], health.keys, options)
+  }
   if (checkedCondition(health) !== 'works') return { ...health, workedAt: null }
   notePending(health)
   return { ...health, workedAt: isoTime(family.clock.now()) }

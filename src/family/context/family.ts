@@ -39,6 +39,7 @@ import {
   settingsOfAdmins,
   withSignIn,
 } from '../settings/settings.js'
+import { KeyMemoryStore } from '../state/key-memory-store.js'
 import { AdminLoginCache, AdminPasswords } from './admin-passwords.js'
 import { FamilyHooks } from './hooks.js'
 import { FamilyStates } from './states.js'
@@ -118,6 +119,7 @@ export class FamilyContext {
   readonly adminContext: FamilyContext | null
   readonly adminPasswords: AdminPasswords
   readonly states: FamilyStates
+  readonly keyMemories: KeyMemoryStore
   readonly hooks: FamilyHooks
   readonly #clients = new Map<UtilityName, Promise<HsmClient>>()
   readonly #signatures: SignatureCollector
@@ -137,6 +139,7 @@ export class FamilyContext {
     const readers = { ...this.#readers, init: this.command('init') }
     this.adminPasswords = new AdminPasswords(name, members, flags, readers, adminLoginCache)
     this.states = new FamilyStates(this, this.#readers)
+    this.keyMemories = new KeyMemoryStore(this)
     this.hooks = new FamilyHooks(this)
     this.#signatures = new SignatureCollector(
       settings.signers,

@@ -10,7 +10,13 @@ import { hasSeveralIds } from '../../hsm/users/listed-users.js'
 import { noKeysError } from '../logins/login.js'
 import type { Findings } from '../results/findings.js'
 import type { ClusterSettings } from '../settings/settings.js'
-import type { DifferentKey, KeyGap, MissingKey, UnsharedKey } from './compare-keys.js'
+import {
+  type DifferentKey,
+  isDeleted,
+  type KeyGap,
+  type MissingKey,
+  type UnsharedKey,
+} from './compare-keys.js'
 import { formatKey } from './keys.js'
 
 /** The remedy for keys that lockstep won't copy. */
@@ -20,9 +26,13 @@ export const COPY_BY_HAND_REMEDY =
 /** The remedy for keys whose copy an HSM has refused. */
 export const CHECK_KEY_USERS_REMEDY = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`
 
-/** Adds one finding for each group of gaps that differ only in their key. */
+/**
+ * Adds one finding for each group of gaps that differ only in their key. Deleted keys are left to
+ * `reportDeletedKeys`.
+ */
 export function reportKeyGaps(findings: Findings, gaps: readonly KeyGap[]): void {
-  for (const group of groupBy(gaps, gapGroupId).values()) {
+  const otherGaps = gaps.filter((gap) => !isDeleted(gap))
+  for (const group of groupBy(otherGaps, gapGroupId).values()) {
     const [gap] = group
     const keys = group.flatMap((member) => ('key' in member ? member.key : []))
     if (gap.kind === 'missing') reportMissing(findings, gap, keys)
@@ -67,7 +77,7 @@ export function keysDetail(keys: readonly TokenKey[]): Listing {
 export function gapGroupId(gap: KeyGap): string {
   const place = `${gap.kind} ${gap.to.clusterId}`
   if (gap.kind === 'missing')
-    return `${place} ${gap.from.clusterId} ${gap.blocker} ${gap.isCertain} ${gap.repeatsLabel}`
+    return `${place} ${gap.from.clusterId} ${gap.blocker} ${gap.isCertain} ${gap.repeatsLabel} ${gap.history}`
   if ('difference' in gap) return `${place} ${gap.difference}`
   return gap.kind === 'unshared' ? `${place} ${gap.user.name} ${gap.sharedBy}` : place
 }
@@ -81,6 +91,8 @@ function reportMissing(findings: Findings, gap: MissingKey, keys: readonly Token
     blocker === null &&
       gap.repeatsLabel &&
       "Their labels wouldn't be unique there, so a sync with --yes holds them back.",
+    gap.history === 'unproven' &&
+      "lockstep can't tell whether they are new, or were deleted on the source.",
   )
   if (!isCertain) findings.add('unknown', 'KEYS_UNKNOWN', message, COPY_BY_HAND_REMEDY)
   else if (blocker !== null) findings.add('error', 'KEYS_MISSING', message, COPY_BY_HAND_REMEDY)

@@ -1,7 +1,6 @@
 import { access, constants, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { LockstepError } from '../../core/errors/errors.js'
-import type { RegionName } from '../../core/ids.js'
 import {
   errnoOf,
   fileError,
@@ -10,7 +9,7 @@ import {
   writeFileAtomically,
 } from '../../core/os/files.js'
 import type { Secret } from '../../core/text/secret.js'
-import type { StateBackend, StateVersion } from './backend.js'
+import type { LabeledBackend, StateBackend, StateLabel, StateVersion } from './backend.js'
 import type { FileKey } from './file-key.js'
 
 /**
@@ -18,12 +17,13 @@ import type { FileKey } from './file-key.js'
  * number is the current version. A file gets its name by a hard link, which fails if the name is
  * taken, so only one writer can create each version. A file is removed only after a higher number
  * exists. So a writer that read long ago may recreate a removed file, but never the current one.
+ * A labeled text is kept in the same way, in `REGION/LABEL/`.
  */
 export class FileBackend implements StateBackend {
   #key: Promise<FileKey> | undefined
 
   constructor(
-    private readonly region: RegionName,
+    private readonly folderName: string,
     private readonly findKey: () => Promise<FileKey>,
   ) {}
 
@@ -66,14 +66,18 @@ export class FileBackend implements StateBackend {
     })
   }
 
+  labeled(label: StateLabel): LabeledBackend {
+    return new FileBackend(join(this.folderName, label), this.findKey)
+  }
+
   /**
-   * Runs `work` with the Region's folder and the key. A file system error is reported as a problem
+   * Runs `work` with the versions' folder and the key. A file system error is reported as a problem
    * of this host, not of the Region.
    */
   async #inFolder<T>(verb: string, work: (folder: string, key: FileKey) => Promise<T>): Promise<T> {
     this.#key ??= this.findKey()
     const key = await this.#key
-    return work(join(dirname(key.path), this.region), key).catch((cause) => {
+    return work(join(dirname(key.path), this.folderName), key).catch((cause) => {
       throw fileError(cause, `${verb} this host's state folder`, dirname(key.path))
     })
   }

@@ -3,7 +3,7 @@ import { LockstepError, Message } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Clock } from '../../core/io/clock.js'
 import { VERSION } from '../../core/version.js'
-import type { StateBackend, StateVersion } from './backend.js'
+import type { LabeledBackend, StateBackend, StateLabel, StateVersion } from './backend.js'
 import {
   copyState,
   emptyState,
@@ -108,6 +108,16 @@ export class StoredState {
   /** Tests that `update` is allowed, without changing the state. */
   requireWritable(): Promise<void> {
     return this.backend.requireWritable(this.version)
+  }
+
+  /** Whether this is an intact state that lockstep has written, and neither empty nor damaged. */
+  get isWritten(): boolean {
+    return this.document.revision > 0
+  }
+
+  /** Returns the back end of a text beside this state. Write that only if the state `isWritten`. */
+  labeled(label: StateLabel): LabeledBackend {
+    return this.backend.labeled(label)
   }
 
   /**

@@ -94,7 +94,10 @@ async function moveStatesOutOfFiles(team: Team): Promise<void> {
   await team.shell('for name in state admin-state; do mkdir $name; ln -s . $name/simulated; done')
   await team.run('rotate:start --yes')
   await team.run('rotate:admin --yes')
+  await team.run('check')
   await expectSameHistory(team, () => team.follow(heading))
+  // Only a memory from a folder has used none of a secret's versions.
+  expect(await readKeyMemory(team, 'lockstep/payments')).toContain('"writesUsedUntil":"1970')
 }
 
 async function addUser(team: Team): Promise<void> {
@@ -206,11 +209,21 @@ async function renameSecret(team: Team): Promise<void> {
   team.substitutions.set('hsm/payments/', 'hsm/checkout/')
 }
 
-function moveStates(team: Team): Promise<void> {
-  return expectSameHistory(team, async () => {
+async function moveStates(team: Team): Promise<void> {
+  await team.run('check')
+  const memory = await readKeyMemory(team, 'lockstep/payments')
+  await expectSameHistory(team, async () => {
     // The reader must see an earlier rotation, since a check is ready even with an empty state.
     expect(await team.follow('Move a state')).toContain('INC-1234')
   })
+  expect(await readKeyMemory(team, 'lockstep/checkout')).toBe(memory)
+}
+
+async function readKeyMemory(team: Team, secret: string): Promise<string> {
+  const text = await team.shell(
+    `aws secretsmanager get-secret-value --region ${US} --secret-id ${secret} --version-stage LOCKSTEP_KEYS --query SecretString --output text`,
+  )
+  return text.trim()
 }
 
 async function lockOutFormerAdmin(team: Team): Promise<void> {

@@ -36,6 +36,16 @@ test('a state is empty only until its first write', async () => {
   expect(await openState().isEmpty()).toBe(false)
 })
 
+test('a key memory has versions of its own, and outlives those of the state', async () => {
+  await append('first')
+  const memory = openState().labeled('keys')
+  await memory.write(await memory.read(), new Secret('memory'))
+  await append('second')
+  expect((await openState().read()).text?.reveal()).toBe('second')
+  expect((await openState().labeled('keys').read()).text?.reveal()).toBe('memory')
+  expect(await readdir(join(folder, REGION, 'keys'))).toEqual(['1.age'])
+})
+
 test("a state whose folder can't be listed doesn't count as empty", async () => {
   await writeFile(join(folder, REGION), 'not a folder')
   expect((await errorOf(openState().read())).code).toBe('FILE_UNUSABLE')

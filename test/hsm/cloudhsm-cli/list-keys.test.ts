@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
+import { keyHashOf } from '../../../src/family/state/key-memory.js'
 import { UnexpectedOutputError } from '../../../src/hsm/api/hsm-client.js'
 import type { Target } from '../../../src/hsm/api/target.js'
 import type { CliDialog } from '../../../src/hsm/cloudhsm-cli/commands.js'
@@ -85,6 +86,18 @@ describe('with pages of three', () => {
       0, 0, 2, 3, 4, 5, 6,
     ])
     expect(keys.filter(({ checkValue }) => checkValue)).toMatchObject([{ reference: '0x4' }])
+  })
+
+  test("a key's hash stays the same, since stored key memories have it", async () => {
+    const attributes = {
+      class: 'secret-key',
+      'key-type': 'aes',
+      label: 'deleted',
+      id: '0x',
+      'check-value': '0xef3c12',
+    }
+    const keys = await read([[1]], { matched_keys: [keyOf(1, { attributes })] })
+    expect(keys.map(keyHashOf)).toEqual(['TtvgLO'])
   })
 
   test('listKeys reads the attributes of use, also those on which the HSMs disagree', async () => {

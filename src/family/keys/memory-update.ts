@@ -1,0 +1,157 @@
+// Compares one Region's listings with its key memory, and so finds the keys that someone has deleted
+// there, and those that are back.
+
+import { groupBy } from '../../core/collections.js'
+import type { RegionName } from '../../core/ids.js'
+import { hsmIdsOf } from '../../core/model/cluster.js'
+import { sameName } from '../../core/model/hsm-user.js'
+import type { ClusterSettings } from '../settings/settings.js'
+import { type KeyMemory, keyHashOf, keysOf, type RememberedListing } from '../state/key-memory.js'
+import type { StoredKeyMemory } from '../state/key-memory-store.js'
+import type { KeyListing } from './compare-keys.js'
+import { isOwnedBy } from './keys.js'
+
+/** A Region's key memory with its new listings. Each key is a `keyHashOf`. */
+export interface MemoryUpdate {
+  readonly region: RegionName
+  readonly stored: StoredKeyMemory
+  readonly memory: KeyMemory
+  /** The keys that every running cluster of the Region has. */
+  readonly common: ReadonlySet<string>
+  /**
+   * The deleted keys that someone has put on the same HSMs again, which ends their deletion in every
+   * Region. A key that has come back with a backup ends only this Region's.
+   */
+  readonly returned: readonly string[]
+  /** Whether a cluster has an HSM that the stored memory lacks. */
+  readonly hasNewHsm: boolean
+}
+
+/** What an update must know of the family, and of its other Regions. */
+interface UpdateContext {
+  readonly members: readonly ClusterSettings[]
+  readonly isFailedOver: boolean
+  /** Tells whether a listing's keys are unproven if it's that user's first on its cluster. */
+  doubtsFirstListing(listing: KeyListing): boolean
+  /** Whether the remembered keys are unproven too, because the source's memory begins anew. */
+  readonly doubtsEarlierListings: boolean
+  /** The keys that the source's Region has, or had at its last listing. */
+  readonly proven: ReadonlySet<string>
+}
+
+/** How one user's own keys on one cluster have changed since they were remembered. */
+interface ListingChange {
+  readonly earlier: RememberedListing | undefined
+  readonly latest: RememberedListing
+  /** Whether the cluster still has a remembered HSM. Otherwise it may come from a backup. */
+  readonly hasSameHsm: boolean
+  readonly added: readonly string[]
+  readonly deleted: readonly string[]
+}
+
+/** Adds the listings of a memory's Region to that memory. */
+export function addListings(
+  stored: StoredKeyMemory,
+  allListings: readonly KeyListing[],
+  context: UpdateContext,
+): MemoryUpdate {
+  const { region } = stored.state
+  const regionListings = allListings.filter(({ cluster }) => cluster.region === region)
+  const changes = [...groupBy(regionListings, ({ cluster }) => cluster.clusterId).values()].flatMap(
+    (clusterListings) => {
+      const visible = hashesOf(clusterListings)
+      return clusterListings.map((each) => compareListing(stored.memory, each, visible, context))
+    },
+  )
+  const unlisted = stored.memory.listings
+    .filter((listing) => !changes.some(({ earlier }) => earlier === listing))
+    .filter(({ cluster }) => context.members.some(({ clusterId }) => clusterId === cluster))
+  const listings = [...unlisted, ...changes.map(({ latest }) => latest)]
+    .map((listing) => withProof(listing, context.proven))
+    .sort((a, b) => `${a.cluster} ${a.user}`.localeCompare(`${b.cluster} ${b.user}`, 'en'))
+
+  const coldIds: string[] = context.members
+    .filter(({ role }) => role === 'cold')
+    .map(({ clusterId }) => clusterId)
+    .filter((clusterId) => !changes.some(({ latest }) => latest.cluster === clusterId))
+  const common = keysOfEveryCluster(listings.filter(({ cluster }) => !coldIds.includes(cluster)))
+  const deleted = new Set([...stored.memory.deleted, ...changes.flatMap((each) => each.deleted)])
+  const returned = changes
+    .flatMap(({ hasSameHsm, added }) => (hasSameHsm ? added : []))
+    .filter((hash) => deleted.has(hash) && common.has(hash))
+  for (const hash of changes.flatMap(({ added }) => added))
+    if (common.has(hash)) deleted.delete(hash)
+  return {
+    region,
+    stored,
+    memory: { ...stored.memory, listings, deleted: [...deleted] },
+    common,
+    returned: [...new Set(returned)],
+    hasNewHsm: changes.some(({ earlier, latest }) =>
+      latest.hsms.some((hsmId) => !earlier?.hsms.includes(hsmId)),
+    ),
+  }
+}
+
+/** Returns the `keyHashOf` of every key that these listings show. */
+export function hashesOf(listings: readonly KeyListing[]): Set<string> {
+  return new Set(listings.flatMap(({ keys }) => keys.map(keyHashOf)))
+}
+
+/**
+ * Compares a user's own keys on a cluster with the remembered ones.
+ * @param visible the keys that any user sees on any HSM of that cluster, none of which is deleted
+ */
+function compareListing(
+  memory: KeyMemory,
+  listing: KeyListing,
+  visible: ReadonlySet<string>,
+  context: UpdateContext,
+): ListingChange {
+  const { cluster, user } = listing
+  const earlier = memory.listings.find(
+    (each) => each.cluster === cluster.clusterId && sameName(each.user, user.name),
+  )
+  const listedHsms: string[] = hsmIdsOf(cluster.targets)
+  const hasSameHsm = earlier?.hsms.some((hsmId) => listedHsms.includes(hsmId)) ?? false
+  // A skipped HSM may be the only remembered one that the next listing finds.
+  const skippedHsms = earlier && hasSameHsm && !cluster.coversAllHsms ? earlier.hsms : []
+  const hsms = [...new Set([...listedHsms, ...skippedHsms])].sort()
+
+  const ownKeys = listing.keys.filter((key) => isOwnedBy(key, user))
+  // A standby's user without any key may have been created again, and needs them all. But during an
+  // outage the standby has the traffic, so that is where a person would destroy a user's only key.
+  const mayBeNewUser = cluster.role !== 'source' && !context.isFailedOver && ownKeys.length === 0
+  const remembered = keysOf(earlier && hasSameHsm && !mayBeNewUser ? [earlier] : [])
+  const lasting = ownKeys.filter((key) => key.isOnEveryHsm || remembered.has(keyHashOf(key)))
+  const hashes = [...new Set(lasting.map(keyHashOf))]
+
+  let doubted = new Set(earlier?.unproven)
+  if (earlier === undefined && context.doubtsFirstListing(listing)) doubted = new Set(hashes)
+  if (earlier !== undefined && context.doubtsEarlierListings) doubted = keysOf([earlier])
+  const keys = hashes.filter((hash) => !doubted.has(hash))
+  const unproven = hashes.filter((hash) => doubted.has(hash))
+  return {
+    earlier,
+    latest: { cluster: cluster.clusterId, user: user.name, hsms, keys, unproven },
+    hasSameHsm,
+    added: hashes.filter((hash) => !remembered.has(hash)),
+    deleted: [...remembered].filter((hash) => !visible.has(hash)),
+  }
+}
+
+/** Moves a listing's proven keys to its `keys`. It sorts them, so that equal memories read alike. */
+function withProof(listing: RememberedListing, proven: ReadonlySet<string>): RememberedListing {
+  return {
+    ...listing,
+    keys: [...listing.keys, ...listing.unproven.filter((hash) => proven.has(hash))].sort(),
+    unproven: listing.unproven.filter((hash) => !proven.has(hash)).sort(),
+  }
+}
+
+function keysOfEveryCluster(listings: readonly RememberedListing[]): Set<string> {
+  const [first = [], ...others] = [...groupBy(listings, ({ cluster }) => cluster).values()].map(
+    keysOf,
+  )
+  return new Set([...first].filter((hash) => others.every((keys) => keys.has(hash))))
+}

@@ -1,0 +1,154 @@
+// Brings the Regions' key memories up to date with a command's listings. A deleted key and a new one
+// are both on some clusters and not on others, and keys have no dates. So only an earlier listing
+// can tell them apart.
+
+import { distinctBy } from '../../core/collections.js'
+import { settleAll } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import type { FamilyContext } from '../context/family.js'
+import { type KeyMemory, keysOf } from '../state/key-memory.js'
+import type { StoredKeyMemory } from '../state/key-memory-store.js'
+import { currentOutage } from '../state/outages.js'
+import type { KeyListing } from './compare-keys.js'
+import { addListings, hashesOf, type MemoryUpdate } from './memory-update.js'
+
+/** The command that has listed the keys. A failback counts as a sync. */
+interface RememberOptions {
+  readonly command: 'check' | 'sync' | 'failover'
+  /** The Regions that the command copies keys from. */
+  readonly from?: readonly RegionName[]
+  readonly dryRun?: boolean | undefined
+}
+
+/** What the memories know, with a command's listings added. Each key is a `keyHashOf`. */
+export interface RememberedKeys {
+  /** For each deleted key, a Region in which someone has deleted it. */
+  readonly deleted: ReadonlyMap<string, RegionName>
+  readonly unproven: ReadonlySet<string>
+  /** Whether a memory may know of deletions that this run couldn't read. */
+  readonly isAnyUnreadable: boolean
+  /** Whether the memory of the source's Region had a listing before this one. */
+  readonly knowsSource: boolean
+}
+
+/**
+ * Adds listings to the key memories, stores those, and returns what they know.
+ * @param stored the memories that were read before the listings began, in the family's order. They
+ *   may include Regions without a listing.
+ */
+export async function rememberKeys(
+  family: FamilyContext,
+  stored: readonly StoredKeyMemory[],
+  listings: readonly KeyListing[],
+  options: RememberOptions,
+): Promise<RememberedKeys> {
+  const { command, from = [], dryRun } = options
+  const [source] = family.settings.members
+  const sourceMemory = stored.find(({ state }) => state.region === source.region)
+  const knowsSource = Boolean(sourceMemory?.memory.listings.length)
+  // Without the source, a running standby may have the traffic, and its new keys must come home.
+  const isFullCheck =
+    command === 'check' && listings.some(({ cluster }) => cluster.role === 'source')
+  const context = {
+    members: family.settings.members,
+    isFailedOver: currentOutage(family.states.lastSeen()) !== null,
+    doubtsFirstListing: ({ cluster }: KeyListing): boolean =>
+      isFullCheck || (cluster.role === 'cold' && !from.includes(cluster.region)),
+    // A memory that can't be stored would begin anew in every check.
+    doubtsEarlierListings: isFullCheck && Boolean(sourceMemory?.version) && !knowsSource,
+    // The source's earlier keys count too, since it may have started again from an older backup.
+    proven: new Set([
+      ...keysOf(sourceMemory?.memory.listings ?? []),
+      ...hashesOf(listings.filter(({ cluster }) => cluster.region === source.region)),
+    ]),
+  }
+  const updates = shareDeletions(stored.map((each) => addListings(each, listings, context)))
+  if (!dryRun) await storeUpdates(family, updates, command)
+  return { ...summarize(updates), knowsSource }
+}
+
+/** Lets the Regions learn of each other's deletions, and of the end of one. */
+function shareDeletions(updates: readonly MemoryUpdate[]): MemoryUpdate[] {
+  const returned = new Set(updates.flatMap((update) => update.returned))
+  const existing = keysOf(updates.flatMap(({ memory }) => memory.listings))
+  const copies = updates.flatMap(({ memory }) => memory.deletedElsewhere)
+  const deletions = new Map(
+    updates.map(({ region, memory, common }) => {
+      // The other Regions' copies bring back the deletions of a memory that was lost.
+      const recovered = copies
+        .flatMap((copy) => (copy.region === region ? copy.keys : []))
+        .filter((hash) => !common.has(hash))
+      const deleted = [...new Set([...memory.deleted, ...recovered])]
+        .filter((hash) => !returned.has(hash))
+        // Short-lived keys mustn't crowd out a deleted key that a cluster still has.
+        .sort((a, b) => Number(existing.has(a)) - Number(existing.has(b)))
+      return [region, deleted]
+    }),
+  )
+  return updates.map((update) => {
+    const { region, memory } = update
+    const latest = [...deletions].map(([other, keys]) => ({ region: other, keys }))
+    const ownKeys = keysOf(memory.listings)
+    const deletedElsewhere = distinctBy([...latest, ...memory.deletedElsewhere], (d) => d.region)
+      .map((other) => ({ ...other, keys: other.keys.filter((hash) => ownKeys.has(hash)).sort() }))
+      .filter((other) => other.region !== region && other.keys.length > 0)
+      .sort((a, b) => a.region.localeCompare(b.region, 'en'))
+    return {
+      ...update,
+      memory: { ...memory, deleted: deletions.get(region) ?? [], deletedElsewhere },
+    }
+  })
+}
+
+/**
+ * Writes the memories. Only its earlier memory shows that a Region has got a deleted key back. So that
+ * Region goes last, and keeps that evidence unless every other one has ended the deletion.
+ */
+async function storeUpdates(
+  { settings, keyMemories }: FamilyContext,
+  updates: readonly MemoryUpdate[],
+  command: RememberOptions['command'],
+): Promise<void> {
+  async function store({ stored, hasNewHsm }: MemoryUpdate, memory: KeyMemory): Promise<boolean> {
+    // Only a check doubts the standbys' keys, which a memory that begins anew needs.
+    if (stored.isUnreadable && command !== 'check') return false
+    // Once all of its remembered HSMs have gone, a cluster's deletions can't be seen.
+    return keyMemories.write(
+      stored,
+      memory,
+      command === 'check' && !hasNewHsm ? 'routine' : 'urgent',
+    )
+  }
+
+  const first = updates.filter(({ returned }) => returned.length === 0)
+  const last = updates.filter(({ returned }) => returned.length > 0)
+  const results = await settleAll(first.map((update) => store(update, update.memory)))
+  const hasEnded = updates.length === settings.regions.length && results.every(Boolean)
+  await settleAll(
+    last.map((update) => store(update, hasEnded ? update.memory : beforeReturn(update))),
+  )
+}
+
+/** Returns an update's memory as it would be if its returned keys were still deleted. */
+function beforeReturn({ memory, returned }: MemoryUpdate): KeyMemory {
+  const hashes = new Set(returned)
+  const listings = memory.listings.map((listing) => ({
+    ...listing,
+    keys: listing.keys.filter((hash) => !hashes.has(hash)),
+  }))
+  return { ...memory, listings, deleted: [...memory.deleted, ...returned] }
+}
+
+function summarize(updates: readonly MemoryUpdate[]): Omit<RememberedKeys, 'knowsSource'> {
+  // The copies matter for a Region that is lost or skipped.
+  const deletions = [
+    ...updates.map(({ region, memory }) => ({ region, keys: memory.deleted })),
+    ...updates.flatMap(({ memory }) => memory.deletedElsewhere),
+  ].flatMap(({ region, keys }) => keys.map((hash) => [hash, region] as const))
+  const listings = updates.flatMap(({ memory }) => memory.listings)
+  return {
+    deleted: new Map(distinctBy(deletions, ([hash]) => hash)),
+    unproven: new Set(listings.flatMap(({ unproven }) => unproven)),
+    isAnyUnreadable: updates.some(({ stored }) => stored.isUnreadable),
+  }
+}

@@ -1,0 +1,142 @@
+import { describe, expect, test } from '@jest/globals'
+import { renderResults } from '../../../src/cli/views/command-result.js'
+import { failbackView } from '../../../src/cli/views/failover.js'
+import { commandsIn, expectScreen } from '../../assertions/screens.js'
+import {
+  BOTH,
+  COLD,
+  check,
+  checkedWorld,
+  failBack,
+  failOver,
+  KEYS,
+  replaceHsms,
+  WARM,
+} from '../../family/keys/key-steps.js'
+import { A, B, EU, KEY_MEMORY, US } from '../../world/layout.js'
+import { failBackOne } from '../../world/recovery.js'
+import { rotatedWorld, type World } from '../../world/world.js'
+
+const STANDBYS = [
+  ['running', WARM, []],
+  ['cold', COLD, [EU]],
+] as const
+
+test.each(
+  STANDBYS,
+)("a failback from a %s standby brings the outage's key home, and no deleted one", async (_, clusters, start) => {
+  const world = await checkedWorld({ clusters })
+  world.hsms.deleteKey('leaked', US)
+  await failOver(world, { start })
+  world.hsms.makeKey(EU, 'new')
+  const result = await failBack(world)
+  expect(result).toMatchObject({ outcome: 'partial', isOver: true })
+  expect(world.hsms.labelsIn(US)).toEqual(['new', 'signing'])
+  if (clusters === WARM)
+    expectScreen('failback-deleted.txt', renderResults([result], failbackView()))
+})
+
+test("a failback starts the returning Region's applications without a deleted key", async () => {
+  const world = await checkedWorld({ clusters: WARM, hooks: true })
+  world.hsms.deleteKey('leaked', US)
+  await failOver(world)
+  world.hsms.lock('app_crypto', US)
+  await failBack(world)
+  expect(world.applicationsWork(US)).toBe(true)
+})
+
+test("a failback doesn't give a standby its only key back, if that was deleted during the outage", async () => {
+  const world = await checkedWorld({ keys: KEYS.slice(0, 1) })
+  await failOver(world)
+  world.hsms.deleteKey('leaked', EU)
+  expect(await failBack(world)).toMatchObject({ outcome: 'partial', isOver: true })
+  expect(world.hsms.labelsIn(EU)).toEqual([])
+})
+
+test('--restore recovers a deleted key from the backup of a cold cluster', async () => {
+  const world = await checkedWorld({ clusters: COLD })
+  world.hsms.deleteKey('signing', US)
+  await check(world)
+  await failOver(world, { start: [EU] })
+  expect((await failBack(world, { restore: ['signing'] })).outcome).toBe('done')
+  expect(world.hsms.labelsIn(US)).toEqual(BOTH)
+})
+
+describe('a failback to a user who has lost every key', () => {
+  async function wipedWorld(): Promise<World> {
+    const world = await checkedWorld({ clusters: WARM })
+    for (const label of BOTH) world.hsms.deleteKey(label, US)
+    await failOver(world)
+    world.hsms.makeKey(EU, 'new')
+    return world
+  }
+
+  test('pauses before any copy, however often it is run', async () => {
+    const world = await wipedWorld()
+    await failBack(world)
+    const result = await failBack(world)
+    expect(result).toMatchObject({ outcome: 'paused', isOver: false })
+    expect(world.hsms.labelsIn(US)).toEqual([])
+    expectScreen('failback-wiped.txt', renderResults([result], failbackView()))
+  })
+
+  test.each([
+    [{ restore: ['all'] }, ['leaked', 'new', 'signing']],
+    [{ restore: ['signing'] }, ['new', 'signing']],
+    [{ except: BOTH }, ['new']],
+  ])('ends with %j', async (request, labels) => {
+    const world = await wipedWorld()
+    expect((await failBack(world, request)).isOver).toBe(true)
+    expect(world.hsms.labelsIn(US)).toEqual(labels)
+  })
+
+  test('keeps --restore in the step after a pause, for this family alone', async () => {
+    const world = await wipedWorld()
+    const request = { restore: ['all'], confirm: world.confirm, confirmKeys: async () => false }
+    const { next } = await world.run((family) => failBackOne(family, request), {
+      isWholeFile: true,
+    })
+    expect(commandsIn(next)).toEqual(['lockstep dr failback payments --restore all'])
+  })
+})
+
+describe('a failback with --yes', () => {
+  test("pauses for a key of a cold cluster's backup that the source was never seen with", async () => {
+    const world = await rotatedWorld({ keys: KEYS, clusters: COLD })
+    world.hsms.deleteKey('leaked', US)
+    await check(world)
+    await failOver(world, { start: [EU] })
+    world.hsms.makeKey(EU, 'new')
+    expect((await failBack(world)).outcome).toBe('paused')
+    expect(world.hsms.labelsIn(US)).toEqual(['new', 'signing'])
+    expect((await failBack(world, { except: ['leaked'] })).isOver).toBe(true)
+  })
+
+  test("gives a source that has started from an older backup the cold cluster's key", async () => {
+    const world = await checkedWorld({ clusters: COLD })
+    await failOver(world, { start: [EU] })
+    replaceHsms(world, A, 'all')
+    world.hsms.deleteKey('signing', US)
+    expect((await failBack(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(US)).toEqual(BOTH)
+  })
+
+  test('brings a key home that a first check has seen during the outage', async () => {
+    const world = await rotatedWorld({ keys: KEYS, clusters: WARM })
+    await failOver(world)
+    world.hsms.makeKey(EU, 'new')
+    await check(world)
+    expect((await failBack(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(US)).toContain('new')
+  })
+
+  test("brings a key home although the cold start couldn't store its listing", async () => {
+    const world = await checkedWorld({ clusters: COLD })
+    const allow = world.calls.at({ name: 'PutSecretValue', label: KEY_MEMORY }, 'deny', 'always')
+    expect((await failOver(world, { start: [EU] })).outcome).toBe('done')
+    allow()
+    world.hsms.makeKey(B, 'new')
+    expect((await failBack(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(US)).toContain('new')
+  })
+})

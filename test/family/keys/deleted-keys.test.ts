@@ -1,0 +1,388 @@
+import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../../src/check/check-family.js'
+import { renderResults } from '../../../src/cli/views/command-result.js'
+import { KEYS_VIEW, keyPlanHeadline, renderKeyPlan } from '../../../src/cli/views/keys.js'
+import type { KeySyncResult } from '../../../src/key-sync/sync-result.js'
+import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
+import { skipping } from '../../harness/skip.js'
+import { A, AP, B, C, EU, INACTIVE, KEY_MEMORY, US, USER } from '../../world/layout.js'
+import { rotatedWorld, type World } from '../../world/world.js'
+import {
+  BOTH,
+  COLD,
+  check,
+  checkedWorld,
+  failBack,
+  failOver,
+  KEYS,
+  recreateState,
+  replaceHsms,
+  sync,
+  WARM,
+  warningsOf,
+} from './key-steps.js'
+
+const TWO_IN_US = [US, US, EU].map((region) => ({ region, hsms: 1 }))
+
+/** Runs a sync that a person confirms, and returns the plans that they have seen. */
+async function plansOf(...[world, request]: Parameters<typeof sync>): Promise<KeySyncResult[]> {
+  const shown: KeySyncResult[] = []
+  await sync(world, { yes: false, confirm: async (plans) => shown.push(...plans) > 0, ...request })
+  return shown
+}
+
+describe('a deleted key', () => {
+  test.each([US, EU])('stays out of %s until --restore names it', async (region) => {
+    const world = await checkedWorld()
+    world.hsms.deleteKey('leaked', region)
+    world.hsms.makeKey(AP, 'new')
+    expect((await sync(world, { yes: false })).outcome).toBe('partial')
+    expect(world.hsms.labelsIn(region)).toEqual(['new', 'signing'])
+    expect(await check(world)).toEqual(['KEYS_DELETED'])
+    expect((await sync(world, { restore: ['leaked'] })).outcome).toBe('done')
+    expect(world.hsms.labelsIn(region)).toEqual(['leaked', 'new', 'signing'])
+    expect(await check(world)).toEqual([])
+  })
+
+  test('is no finding once it is gone everywhere', async () => {
+    const world = await checkedWorld()
+    world.hsms.deleteKey('leaked')
+    expect(await check(world)).toEqual([])
+    expect(warningsOf(world)).toEqual([])
+  })
+
+  test.each([
+    ['is compared too', {}],
+    ['is left out of the sync', { from: [EU], to: [AP] }],
+    ['is skipped', { skip: skipping(US) }],
+  ])("isn't copied to a Region that never had it, if the one that has deleted it %s", async (_, request) => {
+    const world = await checkedWorld()
+    world.hsms.makeKey(US, 'new')
+    await sync(world, { to: [EU] })
+    world.hsms.deleteKey('new', US)
+    await check(world)
+    expect((await sync(world, request)).findings).toMatchObject(
+      expect.arrayContaining([expect.objectContaining({ code: 'KEYS_DELETED' })]),
+    )
+    expect(world.hsms.labelsIn(AP)).toEqual(BOTH)
+  })
+
+  test('that only a cold Region has seen go is copied nowhere', async () => {
+    const world = await checkedWorld({ clusters: [...WARM, { region: AP, hsms: 0 }] })
+    await failOver(world, { start: [AP] })
+    await failBack(world)
+    world.hsms.makeKey(US, 'new')
+    await sync(world, { to: [AP] })
+    await world.time.pass(86_400_000)
+    world.hsms.deleteKey('new', AP)
+    await check(world, skipping(US))
+    world.hsms.remove(C)
+    expect(await check(world)).toEqual(['KEYS_DELETED'])
+    await sync(world, { from: [US], to: [EU] })
+    expect(world.hsms.labelsIn(EU)).toEqual(BOTH)
+  })
+
+  test.each([
+    ['has a check value', {}],
+    ['has none', { 'check-value': '' }],
+  ])("isn't copied back from the cluster beside it, if it %s", async (_, attributes) => {
+    const world = await rotatedWorld({ keys: KEYS, clusters: TWO_IN_US })
+    world.hsms.setAttributes(attributes)
+    await check(world)
+    world.hsms.deleteKey('leaked', A)
+    await sync(world)
+    expect(world.hsms.labelsIn(A)).toEqual(['signing'])
+  })
+
+  test('stays out while its HSMs are replaced one by one', async () => {
+    const world = await checkedWorld()
+    replaceHsms(world, A, 'first')
+    world.hsms.deleteKey('leaked', US)
+    await check(world)
+    replaceHsms(world, A, 'all')
+    await sync(world)
+    expect(world.hsms.labelsIn(US)).toEqual(['signing'])
+  })
+
+  test('is noticed on an HSM that the last check has skipped', async () => {
+    const world = await checkedWorld()
+    await check(world, skipping(world.hsms.in(A)[1]?.hsmId ?? ''))
+    replaceHsms(world, A, 'first')
+    world.hsms.deleteKey('leaked', US)
+    expect(await check(world)).toEqual(['KEYS_DELETED'])
+  })
+
+  test('is noticed if one HSM has lost it before the others', async () => {
+    const world = await checkedWorld()
+    world.hsms.deleteKey('leaked', world.hsms.in(A)[0]?.hsmId)
+    expect(await check(world)).toEqual(['KEYS_MISSING'])
+    world.hsms.deleteKey('leaked', US)
+    expect(await check(world)).toEqual(['KEYS_DELETED'])
+  })
+
+  test.each([US, EU])('stays out of %s after its state was created again', async (region) => {
+    const world = await checkedWorld()
+    world.hsms.deleteKey('leaked', region)
+    await check(world)
+    await recreateState(world, region)
+    await sync(world)
+    expect(world.hsms.labelsIn(region)).toEqual(['signing'])
+  })
+})
+
+describe('a deletion', () => {
+  async function deletedEverywhere(): Promise<World> {
+    const world = await checkedWorld()
+    world.hsms.makeKey(US, 'imported')
+    await sync(world)
+    world.hsms.deleteKey('imported')
+    await check(world)
+    await world.time.pass(86_400_000)
+    return world
+  }
+
+  test('ends in every Region once someone has imported the key again', async () => {
+    const world = await deletedEverywhere()
+    world.hsms.makeKey(US, 'imported')
+    await sync(world, { from: [US], to: [EU] })
+    expect((await sync(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(AP)).toContain('imported')
+  })
+
+  test.each([
+    ['was skipped', (world: World) => check(world, skipping(AP))],
+    [
+      "couldn't store that",
+      (world: World) => {
+        world.calls.at({ name: 'PutSecretValue', label: KEY_MEMORY, region: AP }, 'drop-before')
+        return check(world)
+      },
+    ],
+  ])('also ends in a Region that %s at first', async (_, firstCheck) => {
+    const world = await deletedEverywhere()
+    world.hsms.makeKey(US, 'imported')
+    await firstCheck(world)
+    expect((await sync(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(AP)).toContain('imported')
+  })
+
+  test('is remembered anew if a restored key is deleted again', async () => {
+    const world = await checkedWorld()
+    world.hsms.deleteKey('leaked', US)
+    await sync(world, { restore: ['all'] })
+    world.hsms.deleteKey('leaked', EU)
+    await sync(world)
+    expect(world.hsms.labelsIn(EU)).toEqual(['signing'])
+  })
+
+  test("doesn't end elsewhere if the source starts from an older backup", async () => {
+    const world = await deletedEverywhere()
+    replaceHsms(world, A, 'all')
+    world.hsms.makeKey(US, 'imported')
+    expect((await sync(world)).outcome).toBe('partial')
+    expect(world.hsms.labelsIn(EU)).toEqual(BOTH)
+  })
+
+  test('ends in its own Region if a backup brings the key back there', async () => {
+    const world = await checkedWorld()
+    world.hsms.makeKey(US, 'lost')
+    await check(world)
+    world.hsms.deleteKey('lost')
+    await check(world)
+    replaceHsms(world, A, 'all')
+    world.hsms.makeKey(US, 'lost')
+    expect((await sync(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(EU)).toContain('lost')
+  })
+
+  test("doesn't end if its cluster leaves the family, and the one beside it has the key", async () => {
+    const world = await checkedWorld({ clusters: TWO_IN_US })
+    for (const cluster of [B, C]) world.hsms.deleteKey('leaked', cluster)
+    await check(world)
+    const [source, ...others] = world.settings.members
+    world.settings = { ...world.settings, members: [source, ...others.slice(1)] }
+    await sync(world)
+    expect(world.hsms.labelsIn(EU)).toEqual(['signing'])
+  })
+})
+
+describe("a key isn't deleted", () => {
+  test('if another user of the family owns it now', async () => {
+    const world = await checkedWorld({ users: [USER, 'other'] })
+    world.hsms.makeKey(US, 'moved')
+    await check(world)
+    world.hsms.makeKey(US, 'moved', { owner: 'other' })
+    await sync(world)
+    expect(world.hsms.labelsIn(EU)).toContain('moved')
+  })
+
+  test("if its owner couldn't list it", async () => {
+    const world = await checkedWorld({
+      alternate: true,
+      keys: [{ ...KEYS[1], label: 'signing', owner: USER, sharedWith: [INACTIVE] }],
+    })
+    world.hsms.makeKey(US, 'unshared')
+    await sync(world)
+    world.hsms.shareKeys([], US)
+    world.hsms.lock(USER, US)
+    expect(await check(world)).not.toContain('KEYS_DELETED')
+  })
+
+  test('if only some HSMs ever had it', async () => {
+    const world = await checkedWorld()
+    world.hsms.makeKey(EU, 'half copied')
+    world.hsms.makeKey(world.hsms.in(A)[0]?.hsmId ?? '', 'half copied')
+    await check(world)
+    world.hsms.deleteKey('half copied', US)
+    await sync(world)
+    expect(world.hsms.labelsIn(US)).toContain('half copied')
+  })
+
+  test('if it has no check value, and was renamed', async () => {
+    const world = await rotatedWorld({ keys: KEYS.slice(1) })
+    world.hsms.setAttributes({ 'check-value': '' })
+    await check(world)
+    world.hsms.setAttributes({ label: 'renamed' }, US)
+    expect(await check(world)).not.toContain('KEYS_DELETED')
+  })
+
+  test('if it has no check value, and a deleted key had its label', async () => {
+    const world = await checkedWorld({ keys: [] })
+    for (const seed of ['former', 'successor']) {
+      world.hsms.deleteKey('hmac')
+      world.hsms.makeKey(EU, 'hmac', { seed })
+      world.hsms.setAttributes({ 'check-value': '' })
+      expect((await sync(world)).outcome).toBe('done')
+    }
+    expect(world.hsms.labelsIn(US)).toEqual(['hmac'])
+  })
+
+  test("if a standby's user has lost all of its keys", async () => {
+    const world = await checkedWorld()
+    for (const label of BOTH) world.hsms.deleteKey(label, EU)
+    expect((await sync(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(EU)).toEqual(BOTH)
+  })
+
+  test('if the cluster has only new HSMs', async () => {
+    const world = await checkedWorld()
+    replaceHsms(world, A, 'all')
+    world.hsms.deleteKey('signing', US)
+    expect((await sync(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(US)).toEqual(BOTH)
+  })
+})
+
+describe('the finding about a deleted key', () => {
+  test('names the key once, pages nobody, and restores it only as an alternative', async () => {
+    const world = await checkedWorld()
+    for (const region of [US, EU]) world.hsms.deleteKey('leaked', region)
+    const { state, needsAttention, findings, next } = await world.run(checkFamily)
+    const [{ reference } = { reference: '' }] = world.hsms.in(AP)[0]?.hsm.keys.values() ?? []
+    expect({ state, needsAttention }).toEqual({ state: 'not-ready', needsAttention: false })
+    expect(findings.filter(({ code }) => code === 'KEYS_DELETED')).toHaveLength(1)
+    expect(commandsIn(next)).toEqual([
+      expect.not.stringContaining('--restore'),
+      `lockstep keys sync payments --from ${AP} --restore ${reference}`,
+    ])
+  })
+
+  test('follows the plan of a sync, and names every cluster that still has the key', async () => {
+    const world = await checkedWorld()
+    world.hsms.deleteKey('leaked', US)
+    world.hsms.makeKey(EU, 'new')
+    const plans = await plansOf(world, { dryRun: true })
+    const result = await sync(world)
+    expectScreen('keys-sync-deleted.txt', [
+      ...renderKeyPlan(plans),
+      '',
+      ...renderResults([result], KEYS_VIEW),
+    ])
+  })
+})
+
+describe('--restore', () => {
+  test('brings back only the keys that it names, and the plan says that they were deleted', async () => {
+    const world = await checkedWorld({ clusters: WARM })
+    for (const label of BOTH) world.hsms.deleteKey(label, US)
+    const plans = await plansOf(world, { restore: ['signing'] })
+    expect(world.hsms.labelsIn(US)).toEqual(['signing'])
+    expect(keyPlanHeadline(plans)).toContain('including 1 deleted key')
+    expect(warningsOf(world)).toEqual([])
+  })
+
+  test('stays in the step of a sync that lacks --from', async () => {
+    const world = await checkedWorld({ clusters: WARM })
+    world.hsms.deleteKey('leaked', US)
+    const { next } = await sync(world, { from: [], restore: ['leaked'] })
+    expect(commandsIn(next)).toEqual([`lockstep keys sync payments --from ${EU} --restore leaked`])
+  })
+
+  test('warns of a value that names no key', async () => {
+    const world = await checkedWorld()
+    await sync(world, { restore: ['all', 'signing', 'singing'] })
+    expect(warningsOf(world)).toEqual([expect.stringContaining('"singing" names no key')])
+  })
+})
+
+describe('a key that the source lacks', () => {
+  async function lackingAtFirst(): Promise<World> {
+    const world = await rotatedWorld({ keys: KEYS, clusters: WARM })
+    world.hsms.deleteKey('leaked', US)
+    return world
+  }
+
+  test('at the first check is copied only if a person confirms that', async () => {
+    const world = await lackingAtFirst()
+    await check(world)
+    expect((await sync(world)).outcome).toBe('partial')
+    expect(world.hsms.labelsIn(US)).toEqual(['signing'])
+    expect(textOf(renderKeyPlan(await plansOf(world)))).toContain('deleted on the source')
+    expect(world.hsms.labelsIn(US)).toEqual(BOTH)
+  })
+
+  test('at the first sync is copied, but its plan warns', async () => {
+    const world = await lackingAtFirst()
+    expect(textOf(renderKeyPlan(await plansOf(world, { yes: true })))).toContain(
+      'deleted on the source',
+    )
+    expect(world.hsms.labelsIn(US)).toEqual(BOTH)
+  })
+
+  test('after the first check is copied without a warning', async () => {
+    const world = await checkedWorld()
+    world.hsms.makeKey(EU, 'new')
+    await check(world)
+    expect(textOf(renderKeyPlan(await plansOf(world, { yes: true })))).not.toContain('!')
+    expect(world.hsms.labelsIn(US)).toContain('new')
+  })
+
+  test("needs a person if the source's state was created again since the last check", async () => {
+    const world = await checkedWorld()
+    world.hsms.deleteKey('leaked', US)
+    world.hsms.makeKey(EU, 'new')
+    await recreateState(world, US)
+    await check(world)
+    await sync(world)
+    expect(world.hsms.labelsIn(US)).toEqual(['new', 'signing'])
+  })
+
+  test("needs a person if a sync has first seen it in a cold cluster's backup", async () => {
+    const world = await rotatedWorld({ keys: KEYS, clusters: COLD })
+    world.hsms.deleteKey('leaked', US)
+    world.hsms.add(B)
+    await world.change('repair')
+    await sync(world, { from: [US] })
+    await sync(world)
+    expect(world.hsms.labelsIn(US)).toEqual(['signing'])
+  })
+
+  test('reaches the other standbys while the source is lost', async () => {
+    const world = await rotatedWorld({ keys: KEYS })
+    world.hsms.makeKey(EU, 'new')
+    await check(world)
+    await failOver(world)
+    await sync(world, { from: [EU] })
+    expect(world.hsms.labelsIn(AP)).toContain('new')
+  })
+})
