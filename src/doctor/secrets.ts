@@ -1,15 +1,18 @@
+import { catchExpected, hasCode, LockstepError, Message, settleAll } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
+import { formatList } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { type PublishedSecret, readSecret, secretsOf } from '../family/secrets/published-secret.js'
 import { parseSecretSource, readPassword } from '../family/settings/password-source.js'
 import { type ClusterOrRegionSettings, settingsIn } from '../family/settings/settings.js'
 import { STATE_KINDS } from '../family/settings/state-location.js'
+import { LAST_STATE_LABEL, STAGING_LABELS } from '../family/state/secrets-manager-backend.js'
 import { type CheckMessage, type DoctorCheck, runCheck } from './doctor-check.js'
 
 /** Checks a Region's state, its applications' secrets and the admin's password. */
 export function diagnoseSecrets(family: FamilyContext, region: RegionName): Promise<DoctorCheck[]> {
   return Promise.all([
-    runCheck('state', region, checkState(family, region)),
+    runCheck('state', region, checkStateAndLabels(family, region)),
     ...secretsOf(family, region).map((secret) =>
       runCheck('secret', region, readSecret(secret).then(checkSecret)),
     ),
@@ -21,6 +24,27 @@ export function diagnoseSecrets(family: FamilyContext, region: RegionName): Prom
       return runCheck('admin', isInRegion ? region : null, checkAdminPassword(family, scope))
     }),
   ])
+}
+
+/** Checks the state, and reads its secret's other labels. lockstep works without those, so a denial only warns. */
+async function checkStateAndLabels(
+  family: FamilyContext,
+  region: RegionName,
+): Promise<CheckMessage> {
+  const message = await checkState(family, region)
+  const { kind, value } = family.settings.state
+  if (!STATE_KINDS[kind].isAwsSecret) return message
+  const secret = family.secretNamed(value, family.scopeOf(region))
+  const labels = [STAGING_LABELS.keys, LAST_STATE_LABEL]
+  const error = await catchExpected(settleAll(labels.map((label) => secret.read(label))))
+  if (!(error instanceof LockstepError)) return message
+  if (!hasCode(error, 'AWS_DENIED')) throw error
+  return {
+    unchecked: new Message(
+      `a policy denies other labels than AWSCURRENT of ${secret.label}`,
+      `Allow ${formatList(labels)}. Otherwise a deleted key may come back, and a damaged state is harder to restore.`,
+    ),
+  }
 }
 
 async function checkState(family: FamilyContext, region: RegionName): Promise<string> {

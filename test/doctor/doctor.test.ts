@@ -6,6 +6,7 @@ import { openAws } from '../../src/aws/open-aws.js'
 import { renderDiagnosis } from '../../src/cli/views/doctor.js'
 import { systemClock } from '../../src/core/io/clock.js'
 import { type Diagnosis, diagnoseFamilies, diagnoseHost } from '../../src/doctor/diagnose.js'
+import { diagnoseSecrets } from '../../src/doctor/secrets.js'
 import { Families } from '../../src/family/context/families.js'
 import { openFamily } from '../../src/family/context/family.js'
 import { parseSettings } from '../../src/family/settings/settings-file.js'
@@ -14,6 +15,8 @@ import { expectScreen, textOf } from '../assertions/screens.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { RecordingIo } from '../harness/io.js'
 import { fleetFixture, type RunningFleet, simulate } from '../harness/simulator.js'
+import { KEY_MEMORY, US } from '../world/layout.js'
+import { rotatedWorld } from '../world/world.js'
 
 afterAll(runUtilitiesInProcess())
 
@@ -72,6 +75,19 @@ test('doctor needs no login and no write', async () => {
   const before = await fleet.state()
   expect(problemsOf(await diagnose())).toEqual([])
   expect(await fleet.state()).toEqual(before)
+})
+
+test.each([
+  [undefined, []],
+  [KEY_MEMORY, [null]],
+  ['LOCKSTEP_STATE', [null]],
+])('if a policy denies the label %s, doctor has the notes %j, and no problem', async (label, codes) => {
+  const world = await rotatedWorld()
+  if (label) world.calls.at({ label }, 'deny', 'always')
+  const checks = await world.run((family) => diagnoseSecrets(family, US))
+  expect(
+    checks.filter(({ code, checked }) => code !== null || !checked).map(({ code }) => code),
+  ).toEqual(codes)
 })
 
 test('doctor asks for no password or passphrase', async () => {

@@ -23,8 +23,8 @@ const TOPICS: readonly DoctorCheck['topic'][] = [
 ]
 
 /**
- * The notes that are always shown: about a utility without `--config`, an untried route, and who
- * can read the state. The others are minor.
+ * The notes that are always shown: about a utility without `--config`, an untried route, and
+ * access to the state. The others are minor.
  */
 const SHOWN_NOTES: readonly DoctorCheck['topic'][] = ['utility', 'route', 'state']
 
@@ -83,7 +83,7 @@ export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): B
   )
 }
 
-/** Tells whether a note is about a utility without `--config`, or about who can read the state. */
+/** Tells whether a note is about a utility without `--config`, or about access to the state. */
 function needsAction({ topic }: DoctorCheck): boolean {
   return topic === 'utility' || topic === 'state'
 }
