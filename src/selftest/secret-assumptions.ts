@@ -4,6 +4,11 @@ import type { SecretVersion } from '../aws/secret.js'
 import { hasCode } from '../core/errors/errors.js'
 import { sha256Hex } from '../core/sha256.js'
 import { Secret } from '../core/text/secret.js'
+import {
+  LAST_STATE_LABEL,
+  STAGING_LABELS,
+  STATE_STAGING_LABELS,
+} from '../family/state/secrets-manager-backend.js'
 import type { Assumption } from './assumption.js'
 import { EVERY_GROUP } from './assumption.js'
 import { newSecretName, type SecretTestbed } from './secret-testbed.js'
@@ -56,7 +61,9 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
       const secret = await testbed.create()
       for (let race = 1; race <= RACES; race++) {
         const texts = [...'abc'].map((writer) => `${writer}${race}`)
-        const hasWon = await Promise.all(texts.map((text) => secret.put(version(race, text))))
+        const hasWon = await Promise.all(
+          texts.map((text) => secret.put(version(race, text), STATE_STAGING_LABELS)),
+        )
         const winners = texts.filter((_, index) => hasWon[index])
         assert.deepEqual(winners, [await testbed.readSettledText(secret)])
       }
@@ -75,6 +82,44 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
         assert.equal(await secret.put(version(token, `text ${token}`)), true)
         assert.equal(await testbed.readSettledText(secret), 'text 3')
       }
+    },
+  },
+  {
+    id: 'labels',
+    claim: 'Each staging label has versions of its own',
+    basis: 'documented: PutSecretValue',
+    otherwise: 'The key memory can replace the state, or get lost.',
+    neededBy: GROUPS_WITH_STATE,
+    async test(testbed) {
+      const secret = await testbed.create()
+      async function readSettledLabels(): Promise<(string | undefined)[]> {
+        await testbed.settle()
+        const labels = [...STATE_STAGING_LABELS, STAGING_LABELS.keys]
+        const versions = await Promise.all(labels.map((label) => secret.read(label)))
+        return versions.map((labeled) => labeled?.text.reveal())
+      }
+
+      await secret.put(version(1, 'state 1'), STATE_STAGING_LABELS)
+      assert.deepEqual(await readSettledLabels(), ['state 1', 'state 1', undefined])
+      await secret.put(version(2, 'keys 1'), [STAGING_LABELS.keys])
+      await secret.put(version(3, 'state 2'), STATE_STAGING_LABELS)
+      await secret.requireWritable(version(3, 'state 2'))
+      await secret.put(version(4, 'keys 2'), [STAGING_LABELS.keys])
+      assert.deepEqual(await readSettledLabels(), ['state 2', 'state 2', 'keys 2'])
+    },
+  },
+  {
+    id: 'kept-label',
+    claim: 'A version keeps its other labels when it loses AWSCURRENT',
+    basis: 'assumed: PutSecretValue names only the labels that it moves',
+    otherwise: 'Restore a damaged state from AWSPREVIOUS, before anything else overwrites it.',
+    neededBy: [],
+    async test(testbed) {
+      const secret = await testbed.create()
+      await secret.put(version(1, 'state'), STATE_STAGING_LABELS)
+      for (const token of [2, 3]) await secret.put(version(token, 'overwritten'))
+      await testbed.settle()
+      assert.equal((await secret.read(LAST_STATE_LABEL))?.text.reveal(), 'state')
     },
   },
   {

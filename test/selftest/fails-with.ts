@@ -10,6 +10,7 @@ export const FAILS_WITH: Readonly<Record<string, Partial<Switches>>> = {
   'token-reuse': { repeatedToken: 'overwrite' },
   'token-race': { repeatedToken: 'overwrite' },
   'repeated-write': { repeatedToken: 'overwrite' },
+  'kept-label': { replacedVersionKeepsLabels: false },
   'empty-write': { putWithoutValue: 'accept' },
   permissions: { permissionCheckedFirst: false },
 }

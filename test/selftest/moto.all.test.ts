@@ -11,6 +11,7 @@ afterAll(runUtilitiesInProcess())
 /** The tests that moto can't run: why, and a part of the error that they end with there. */
 const MOTO_LACKS: Record<string, { reason: string; error: string }> = {
   permissions: { reason: "it doesn't enforce a secret's policy", error: "put wasn't denied" },
+  'kept-label': { reason: 'it gives a replaced version only AWSPREVIOUS', error: 'strictly equal' },
   // moto answers with an HTML error page.
   promotion: { reason: 'it has no StopReplicationToReplica', error: 'Deserialization error' },
 }

@@ -28,8 +28,14 @@ export class SecretVersions {
   /** The version ID of each label. */
   #labels = new Map<string, string>()
 
-  /** @param overQuota what happens to a version for which no old one can be deleted */
-  constructor(private readonly overQuota: 'keep' | 'refuse') {}
+  /**
+   * @param overQuota what happens to a version for which no old one can be deleted
+   * @param keepsLabels whether a version that loses AWSCURRENT keeps its other labels
+   */
+  constructor(
+    private readonly overQuota: 'keep' | 'refuse',
+    private readonly keepsLabels = true,
+  ) {}
 
   /** All versions, the oldest first. */
   get all(): readonly Version[] {
@@ -51,7 +57,7 @@ export class SecretVersions {
 
   /** Returns a copy whose versions and labels can be changed independently. */
   copy(): SecretVersions {
-    const copy = new SecretVersions(this.overQuota)
+    const copy = new SecretVersions(this.overQuota, this.keepsLabels)
     copy.#versions = new Map(this.#versions)
     copy.#labels = new Map(this.#labels)
     return copy
@@ -135,9 +141,15 @@ export class SecretVersions {
     for (const label of labels) {
       const previousId = this.#labels.get(label)
       if (label === CURRENT && previousId && previousId !== versionId)
-        this.#labels.set(PREVIOUS, previousId)
+        this.#makePrevious(previousId)
       this.#labels.set(label, versionId)
     }
+  }
+
+  #makePrevious(versionId: string): void {
+    const lostLabels = this.keepsLabels ? [] : (this.labelsByVersion[versionId] ?? [])
+    for (const label of lostLabels) this.#labels.delete(label)
+    this.#labels.set(PREVIOUS, versionId)
   }
 
   /**

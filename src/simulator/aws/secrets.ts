@@ -99,7 +99,10 @@ export class Secrets {
       region,
       name,
       arn: `arn:${partitionOf(region)}:secretsmanager:${region}:${account}:secret:${name}-${suffix}`,
-      versions: new SecretVersions(this.switches.secretVersionsOverQuota),
+      versions: new SecretVersions(
+        this.switches.secretVersionsOverQuota,
+        this.switches.replacedVersionKeepsLabels,
+      ),
       outdated: [],
       primary,
       replicas: new Map(),

@@ -46,6 +46,8 @@ const AWS_SWITCHES = {
    * AWS documents the first, but says nothing of races.
    */
   repeatedToken: z.enum(['compare', 'overwrite']).default('compare'),
+  /** Whether a version that loses AWSCURRENT keeps its other labels. In moto, it doesn't. */
+  replacedVersionKeepsLabels: z.boolean().default(true),
   /** Whether `PutSecretValue` without a value fails, or stores an empty text. */
   putWithoutValue: z.enum(['reject', 'accept']).default('reject'),
   /** Whether `action-denied` is reported before a put's missing value. */

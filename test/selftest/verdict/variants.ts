@@ -30,6 +30,7 @@ const CMU = ['cmu'] as const
 export const NOT_MET: Partial<Record<keyof Switches, string>> = {
   posesAsAws: 'It describes the simulator, and nothing that AWS might do.',
   secretVersionsOverQuota: 'It takes 100 writes to one secret in a day.',
+  replacedVersionKeepsLabels: 'Only a person who restores a damaged state needs that label.',
 }
 
 /**
