@@ -7,10 +7,12 @@ import type { HsmUserRef } from '../core/model/hsm-user.js'
 import { sameName } from '../core/model/hsm-user.js'
 import type { Remedy } from '../core/steps/step.js'
 import { formatList } from '../core/text/format.js'
+import { sanitizeUntrusted } from '../core/text/printable.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { KeyGap, KeyListing, MissingKey, UnsharedKey } from '../family/keys/compare-keys.js'
 import { compareKeys } from '../family/keys/compare-keys.js'
-import { markDeletedKeys, RESTORE_ALL } from '../family/keys/deleted-keys.js'
+import { RESTORE_ALL } from '../family/keys/deleted-keys.js'
+import { historyFinder } from '../family/keys/key-history.js'
 import { isOwnedBy, isPublicKey } from '../family/keys/keys.js'
 import { rememberKeys } from '../family/keys/remember-keys.js'
 import { readableRegions } from '../family/regions/region.js'
@@ -111,15 +113,11 @@ export async function compareInScope(
   })
   const isRestored = (key: TokenKey): boolean =>
     restore.includes(RESTORE_ALL) || isNamed(key, restore)
-  const gaps = markDeletedKeys(
-    compareKeys(settings, listings),
-    listings,
-    remembered,
-    isRestored,
-  ).map((gap) =>
-    gap.kind === 'missing' && isNamed(gap.key, except)
-      ? { ...gap, blocker: 'you have used --except' }
-      : gap,
+  const gaps = compareKeys(settings, listings, historyFinder(listings, remembered, isRestored)).map(
+    (gap) =>
+      gap.kind === 'missing' && isNamed(gap.key, except)
+        ? { ...gap, blocker: 'you have used --except' }
+        : gap,
   )
   const destinationGaps = gaps.filter((gap) => to.includes(gap.to.region))
   const missing = destinationGaps
@@ -166,6 +164,19 @@ export function unknownKeyNames(
 ): string[] {
   const keys = comparisons.flatMap(({ listings }) => listings).flatMap((listing) => listing.keys)
   return values.filter((value) => !keys.some((key) => isNamed(key, [value])))
+}
+
+/** Returns a warning for each value of `--restore` that names no key, and so brings none back. */
+export function describeUnknownRestores(
+  comparisons: readonly KeyComparison[],
+  restore: readonly string[] = [],
+): string[] {
+  return unknownKeyNames(comparisons, restore)
+    .filter((value) => value !== RESTORE_ALL)
+    .map(
+      (value) =>
+        `--restore "${sanitizeUntrusted(value)}" names no key of the compared clusters. Look for a typo, or recover the key from a backup that has it.`,
+    )
 }
 
 /** Throws if a value of `--except` names no key, since a typo would copy the key that was meant. */

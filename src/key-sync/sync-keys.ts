@@ -17,7 +17,6 @@ import { formatList } from '../core/text/format.js'
 import { sanitizeUntrusted } from '../core/text/printable.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
-import { RESTORE_ALL } from '../family/keys/deleted-keys.js'
 import { readFamily } from '../family/regions/read-family.js'
 import { type RegionsByName, readableRegions } from '../family/regions/region.js'
 import { FailedResult, toCommandResult } from '../family/results/command-result.js'
@@ -27,6 +26,7 @@ import { widenFailovers } from '../next-step/widen-failovers.js'
 import { withKeySyncContext } from './clusters.js'
 import {
   compareInScope,
+  describeUnknownRestores,
   type KeySyncScope,
   narrowToConfirmed,
   requireExceptedExist,
@@ -73,7 +73,10 @@ export async function syncKeys(
     throw nothingToCompareError(plans)
 
   const plansWithWork = plans.filter(hasWork)
-  const warnings = [...checkExcept(plans, request), ...checkRestore(plans, request)]
+  const warnings = [
+    ...checkExcept(plans, request),
+    ...describeUnknownRestores(plans, request.restore),
+  ]
   if (plansWithWork.length === 0)
     for (const message of warnings) io.report({ type: 'warning', message })
   const summaries = plansWithWork.map((plan) => summarizeKeySync(plan, 'planned'))
@@ -123,16 +126,6 @@ function checkExcept(plans: readonly KeySyncPlan[], { except, yes }: KeySyncRequ
     (value) =>
       `--except "${sanitizeUntrusted(value)}" names no key. Unless you have deleted that key everywhere, look for a typo.`,
   )
-}
-
-/** Returns a warning for each value of `--restore` that names no key, and so brings none back. */
-function checkRestore(plans: readonly KeySyncPlan[], { restore = [] }: KeySyncRequest): string[] {
-  return unknownKeyNames(plans, restore)
-    .filter((value) => value !== RESTORE_ALL)
-    .map(
-      (value) =>
-        `--restore "${sanitizeUntrusted(value)}" names no key of the compared clusters. Look for a typo, or recover the key from a backup.`,
-    )
 }
 
 /** Returns the error for a sync in which no family could compare any keys, with the reason. */

@@ -15,7 +15,7 @@ import {
   type MissingKey,
   type UnsharedKey,
 } from '../family/keys/compare-keys.js'
-import { oncePerDeletedKey, reportDeletedKeys } from '../family/keys/deleted-keys.js'
+import { reportDeletedKeys } from '../family/keys/deleted-keys.js'
 import {
   CHECK_KEY_USERS_REMEDY,
   gapGroupId,
@@ -106,7 +106,7 @@ export function concludeKeySync(
     gapFindings,
     gaps.filter((gap) => !('key' in gap && unfinishedIds.has(gapIdOf(gap)))),
   )
-  reportDeletedKeys(gapFindings, oncePerDeletedKey(gaps), plan)
+  reportDeletedKeys({ ...plan, gaps }, () => gapFindings)
   // The notes are left to `check`.
   const findings = [...gapFindings.all, ...summary.findings].filter(
     ({ severity }) => severity !== 'note',

@@ -1,4 +1,4 @@
-import { writeFile } from 'node:fs/promises'
+import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { runOnFleet } from '../harness/in-process-command.js'
@@ -39,6 +39,7 @@ test('with a state in files, every listing is remembered, and both commands take
     await setKey(EU, ...off)
     await run('check')
   }
+  expect(await readdir(join(fleet.dir, 'state/simulated', EU, 'keys'))).toEqual(['4.age'])
   await setKey(US)
   expect(await run('keys:sync --yes')).toBe(0)
   for (const command of [`keys:sync --from ${EU} --yes`, 'dr:failback --yes']) {

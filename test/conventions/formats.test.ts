@@ -4,6 +4,7 @@ import { describe, expect, test } from '@jest/globals'
 import * as z from 'zod'
 import { extractRecordJson } from '../../src/cli/output-files.js'
 import { renderIncidentPage } from '../../src/cli/views/incident-page.js'
+import type { RegionName } from '../../src/core/ids.js'
 import { sha256Hex } from '../../src/core/sha256.js'
 import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
 import { Secret } from '../../src/core/text/secret.js'
@@ -23,6 +24,7 @@ import { errorOf } from '../assertions/errors.js'
 import { commandsIn, stepText } from '../assertions/screens.js'
 import { checkedWorld, overwriteMemory, sync } from '../family/keys/key-steps.js'
 import { projectPath } from '../harness/project.js'
+import { skipping } from '../harness/skip.js'
 import { A, ADMIN_STATE, AP, EU, STATE, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
@@ -113,14 +115,14 @@ describe('a state', () => {
 test.each(
   FIXTURES.filter((file) => file.startsWith('key-memory-')),
 )('a key memory like %s knows its keys on any host, since their hash is fixed', async (file) => {
-  const world = await checkedWorld({ keys: [] })
+  const world = await checkedWorld({ keys: [], backupRegions: ['ca-central-1' as RegionName] })
   overwriteMemory(world, EU, fixture(file))
   const labels = ['deleted', 'deleted-elsewhere', 'unproven', 'hmac', 'new']
   world.hsms.makeKey(AP, 'hmac')
   world.hsms.setAttributes({ 'check-value': '' })
   for (const label of labels.filter((each) => each !== 'hmac')) world.hsms.makeKey(AP, label)
   for (const label of ['deleted-elsewhere', 'unproven']) world.hsms.makeKey(EU, label)
-  const { keys } = await sync(world, { to: [US] })
+  const { keys } = await sync(world, { to: [US], skip: skipping('ca-central-1') })
   expect(Object.fromEntries(keys.map(({ label, history }) => [label, history]))).toEqual({
     deleted: 'deleted',
     'deleted-elsewhere': 'deleted',

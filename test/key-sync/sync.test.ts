@@ -304,6 +304,8 @@ describe('keys sync', () => {
     ],
   ])("isn't done if it leaves %s, and names it as check does", async (_, layout, prepare) => {
     const world = await withNewKeys(US, layout)
+    // A first check would also doubt the key.
+    await world.run(checkFamily)
     prepare(world)
     const synced = await sync(world)
     const checked = await world.run((family) => checkFamily(family, { keys: true }))

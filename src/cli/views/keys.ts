@@ -18,16 +18,16 @@ import { markSimulated } from './plan.js'
 
 const DUPLICATE_LABEL_WARNING =
   "These labels wouldn't be unique there, so applications may find the wrong key"
-const DELETED_KEY_WARNING =
+const UNPROVEN_KEY_WARNING =
   "lockstep can't tell whether these keys are new, or were deleted on the source. To leave one out, add --except with its label."
 
 /** What a plan says of the keys to copy that aren't simply new. */
 const HISTORY_WARNINGS: Readonly<Record<KeyHistory, string | false>> = {
   new: false,
-  unknown: DELETED_KEY_WARNING,
-  unproven: DELETED_KEY_WARNING,
+  unknown: UNPROVEN_KEY_WARNING,
+  unproven: UNPROVEN_KEY_WARNING,
   deleted: false,
-  restored: 'Someone has deleted these keys, and --restore brings them back',
+  restored: '--restore brings these keys back, although someone may have deleted them on purpose',
 }
 
 /** Renders the plans of all families, with every key. */

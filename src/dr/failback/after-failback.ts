@@ -1,7 +1,7 @@
 // The advice after a failback that has run, whether it has ended the outage or has paused.
 
 import { LockstepError, type Message } from '../../core/errors/errors.js'
-import { RESTORE_ALL } from '../../family/keys/deleted-keys.js'
+import type { RestoreFlags } from '../../family/keys/deleted-keys.js'
 import { isAboutKeys } from '../../family/results/findings.js'
 import {
   type Advice,
@@ -35,7 +35,16 @@ export class UnsyncedKeysError extends LockstepError {
 }
 
 /** The error that pauses a failback because someone has deleted every key of a returning user. */
-export class WipedUserError extends LockstepError {}
+export class WipedUserError extends LockstepError {
+  /** @param flags the flags with which a failback gets those keys back */
+  constructor(
+    message: Message,
+    remedy: string,
+    readonly flags: RestoreFlags,
+  ) {
+    super('KEYS_MISSING', message, remedy)
+  }
+}
 
 /**
  * Returns what to do after a failback. That is the advice after any change, except where the
@@ -84,7 +93,9 @@ function adviceForKeys(
     }
   }
   if (error instanceof WipedUserError) {
-    const restoring = { ...action, restore: [RESTORE_ALL], onlyThisFamily: true }
+    const restore = [...(action.restore ?? []), ...error.flags.restore]
+    const except = [...(action.except ?? []), ...error.flags.except]
+    const restoring = { ...action, restore, except, onlyThisFamily: true }
     return { ...again, alternative: { action: restoring, reason: 'if-keys-deleted-by-mistake' } }
   }
   if (action.except && error?.code === 'USAGE')

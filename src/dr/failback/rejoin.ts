@@ -31,6 +31,7 @@ import { endOutage, outagesSinceFailback } from '../../family/state/outages.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { type KeySyncContext, withCredentials } from '../../key-sync/clusters.js'
 import {
+  describeUnknownRestores,
   isNamed,
   type KeySyncScope,
   knownExceptValues,
@@ -112,6 +113,7 @@ export class FailbackRejoin implements RejoinHandler {
         `no login has shown that ${unverified.region.name} works`,
       )
     const plan = await this.#planKeySync(run)
+    if (plan) this.#warnOfUnknownRestores(plan)
     const { findings = [], error } = plan ? await this.#copyKeysOrThrow(plan, plan.to) : {}
     if (error) throw error
     const coldFindings = this.#findingsForColdRegions(remaining)
@@ -198,6 +200,13 @@ export class FailbackRejoin implements RejoinHandler {
     this.knownExcept = knownExceptValues(plan)
     requireNotWiped(plan, this.returning)
     return plan
+  }
+
+  /** Warns of `--restore` values that name no key, unless they may be meant for another family. */
+  #warnOfUnknownRestores(plan: KeySyncPlan): void {
+    if (this.request.all) return
+    for (const message of describeUnknownRestores([plan], plan.restore))
+      plan.family.io.report({ type: 'warning', message })
   }
 
   /**

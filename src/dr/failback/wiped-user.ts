@@ -5,9 +5,11 @@ import type { RegionName } from '../../core/ids.js'
 import { formatCluster } from '../../core/model/cluster.js'
 import { sameName } from '../../core/model/hsm-user.js'
 import { formatList } from '../../core/text/format.js'
-import { isDeleted } from '../../family/keys/compare-keys.js'
+import { isDeleted, type MissingKey } from '../../family/keys/compare-keys.js'
+import { restoreFlagsFor } from '../../family/keys/deleted-keys.js'
 import { keysDetail } from '../../family/keys/key-findings.js'
 import { isPublicKey, userNamesOf } from '../../family/keys/keys.js'
+import type { TokenKey } from '../../hsm/api/hsm-client.js'
 import { isNamed } from '../../key-sync/compare.js'
 import type { KeySyncPlan } from '../../key-sync/sync-plan.js'
 import { WipedUserError } from './after-failback.js'
@@ -24,16 +26,37 @@ export function requireNotWiped(
   for (const { user, isInactive, cluster, keys } of listings) {
     if (isInactive || !returning.includes(cluster.region) || !keys.every(isPublicKey)) continue
     const lacking = missing
-      .filter(({ key, to }) => to === cluster && !isPublicKey(key) && !isNamed(key, except))
+      .filter(({ key, to }) => to === cluster && !isNamed(key, except))
       .filter(({ key }) => userNamesOf(key).some((name) => sameName(name, user.name)))
+    const histories = lacking.filter(({ key }) => !isPublicKey(key)).map(({ history }) => history)
+    if (!histories.includes('deleted') || histories.includes('restored')) continue
+
     const deleted = lacking.filter(isDeleted)
-    if (deleted.length === 0 || lacking.some(({ history }) => history === 'restored')) continue
+    const lostKeys = withoutRetiredKeys(deleted, missing)
     const message = new Message(
       `someone has deleted every key of ${user.name} on ${formatCluster(cluster)}`,
-      keysDetail(deleted.map(({ key }) => key)),
+      keysDetail(lostKeys),
     )
     const holders = formatList([...new Set(deleted.map(({ from }) => from.region))])
     const remedy = `If they are meant to be gone, delete them in ${holders} too, or add --except with their labels.`
-    throw new WipedUserError('KEYS_MISSING', message, remedy)
+    throw new WipedUserError(message, remedy, restoreFlagsFor(lostKeys, missing))
   }
+}
+
+/**
+ * Returns the deleted keys without those that a running standby lacks too, which were probably retired
+ * on purpose. If that leaves no private or secret key, it returns all.
+ */
+function withoutRetiredKeys(
+  deleted: readonly MissingKey[],
+  missing: readonly MissingKey[],
+): TokenKey[] {
+  const lackedElsewhere = new Set(
+    missing
+      .filter(({ to }) => to !== deleted[0]?.to && to.role !== 'cold')
+      .map(({ key }) => key.identity),
+  )
+  const keys = deleted.map(({ key }) => key)
+  const keptElsewhere = keys.filter(({ identity }) => !lackedElsewhere.has(identity))
+  return keptElsewhere.every(isPublicKey) ? keys : keptElsewhere
 }

@@ -6,7 +6,12 @@ import type { RegionName } from '../../core/ids.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import { sameName } from '../../core/model/hsm-user.js'
 import type { ClusterSettings } from '../settings/settings.js'
-import { type KeyMemory, keyHashOf, keysOf, type RememberedListing } from '../state/key-memory.js'
+import {
+  type KeyMemory,
+  keyHashOf,
+  type RememberedListing,
+  rememberedHashesOf,
+} from '../state/key-memory.js'
 import type { StoredKeyMemory } from '../state/key-memory-store.js'
 import type { KeyListing } from './compare-keys.js'
 import { isOwnedBy } from './keys.js'
@@ -27,14 +32,20 @@ export interface MemoryUpdate {
   readonly hasNewHsm: boolean
 }
 
+/**
+ * What becomes of a first listing that has keys which the source lacks. One that is `left-to-check`
+ * isn't remembered, so that a scheduled sync doesn't keep the first check from doubting those keys.
+ */
+export type FirstListing = 'trusted' | 'unproven' | 'left-to-check'
+
 /** What an update must know of the family, and of its other Regions. */
 interface UpdateContext {
   readonly members: readonly ClusterSettings[]
   readonly isFailedOver: boolean
-  /** Tells whether a listing's keys are unproven if it's that user's first on its cluster. */
-  doubtsFirstListing(listing: KeyListing): boolean
-  /** Whether the remembered keys are unproven too, because the source's memory begins anew. */
-  readonly doubtsEarlierListings: boolean
+  /** Returns what becomes of a user's first listing on a cluster. */
+  firstListingOf(cluster: ClusterSettings): FirstListing
+  /** Tells whether a cluster's remembered keys are unproven, since the source's memory begins anew. */
+  doubtsEarlierListing(cluster: ClusterSettings): boolean
   /** The keys that the source's Region has, or had at its last listing. */
   readonly proven: ReadonlySet<string>
 }
@@ -59,8 +70,10 @@ export function addListings(
   const regionListings = allListings.filter(({ cluster }) => cluster.region === region)
   const changes = [...groupBy(regionListings, ({ cluster }) => cluster.clusterId).values()].flatMap(
     (clusterListings) => {
-      const visible = hashesOf(clusterListings)
-      return clusterListings.map((each) => compareListing(stored.memory, each, visible, context))
+      const visible = listedHashesOf(clusterListings)
+      return clusterListings.flatMap(
+        (each) => compareListing(stored.memory, each, visible, context) ?? [],
+      )
     },
   )
   const unlisted = stored.memory.listings
@@ -76,11 +89,13 @@ export function addListings(
     .filter((clusterId) => !changes.some(({ latest }) => latest.cluster === clusterId))
   const common = keysOfEveryCluster(listings.filter(({ cluster }) => !coldIds.includes(cluster)))
   const deleted = new Set([...stored.memory.deleted, ...changes.flatMap((each) => each.deleted)])
+  const added = changes.flatMap((each) => each.added)
+  const earlierDeletions = new Set(stored.memory.deleted)
   const returned = changes
-    .flatMap(({ hasSameHsm, added }) => (hasSameHsm ? added : []))
-    .filter((hash) => deleted.has(hash) && common.has(hash))
-  for (const hash of changes.flatMap(({ added }) => added))
-    if (common.has(hash)) deleted.delete(hash)
+    .flatMap((each) => (each.hasSameHsm ? each.added : []))
+    .filter((hash) => earlierDeletions.has(hash))
+  // A new cluster's backup ends no deletion while the cluster beside it lacks the key.
+  for (const hash of added) if (common.has(hash)) deleted.delete(hash)
   return {
     region,
     stored,
@@ -94,20 +109,21 @@ export function addListings(
 }
 
 /** Returns the `keyHashOf` of every key that these listings show. */
-export function hashesOf(listings: readonly KeyListing[]): Set<string> {
+export function listedHashesOf(listings: readonly KeyListing[]): Set<string> {
   return new Set(listings.flatMap(({ keys }) => keys.map(keyHashOf)))
 }
 
 /**
  * Compares a user's own keys on a cluster with the remembered ones.
  * @param visible the keys that any user sees on any HSM of that cluster, none of which is deleted
+ * @returns null if the listing isn't to be remembered
  */
 function compareListing(
   memory: KeyMemory,
   listing: KeyListing,
   visible: ReadonlySet<string>,
   context: UpdateContext,
-): ListingChange {
+): ListingChange | null {
   const { cluster, user } = listing
   const earlier = memory.listings.find(
     (each) => each.cluster === cluster.clusterId && sameName(each.user, user.name),
@@ -122,13 +138,16 @@ function compareListing(
   // A standby's user without any key may have been created again, and needs them all. But during an
   // outage the standby has the traffic, so that is where a person would destroy a user's only key.
   const mayBeNewUser = cluster.role !== 'source' && !context.isFailedOver && ownKeys.length === 0
-  const remembered = keysOf(earlier && hasSameHsm && !mayBeNewUser ? [earlier] : [])
+  const remembered = rememberedHashesOf(earlier && hasSameHsm && !mayBeNewUser ? [earlier] : [])
   const lasting = ownKeys.filter((key) => key.isOnEveryHsm || remembered.has(keyHashOf(key)))
   const hashes = [...new Set(lasting.map(keyHashOf))]
 
-  let doubted = new Set(earlier?.unproven)
-  if (earlier === undefined && context.doubtsFirstListing(listing)) doubted = new Set(hashes)
-  if (earlier !== undefined && context.doubtsEarlierListings) doubted = keysOf([earlier])
+  const first = earlier ? null : context.firstListingOf(cluster)
+  if (first === 'left-to-check' && hashes.some((hash) => !context.proven.has(hash))) return null
+  const doubted =
+    first === 'unproven'
+      ? new Set(hashes)
+      : doubtedKeysOf(earlier, context.doubtsEarlierListing(cluster))
   const keys = hashes.filter((hash) => !doubted.has(hash))
   const unproven = hashes.filter((hash) => doubted.has(hash))
   return {
@@ -138,6 +157,10 @@ function compareListing(
     added: hashes.filter((hash) => !remembered.has(hash)),
     deleted: [...remembered].filter((hash) => !visible.has(hash)),
   }
+}
+
+function doubtedKeysOf(earlier: RememberedListing | undefined, doubtsAll: boolean): Set<string> {
+  return earlier && doubtsAll ? rememberedHashesOf([earlier]) : new Set(earlier?.unproven)
 }
 
 /** Moves a listing's proven keys to its `keys`. It sorts them, so that equal memories read alike. */
@@ -151,7 +174,7 @@ function withProof(listing: RememberedListing, proven: ReadonlySet<string>): Rem
 
 function keysOfEveryCluster(listings: readonly RememberedListing[]): Set<string> {
   const [first = [], ...others] = [...groupBy(listings, ({ cluster }) => cluster).values()].map(
-    keysOf,
+    rememberedHashesOf,
   )
   return new Set([...first].filter((hash) => others.every((keys) => keys.has(hash))))
 }

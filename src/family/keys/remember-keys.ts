@@ -1,16 +1,22 @@
 // Brings the Regions' key memories up to date with a command's listings. A deleted key and a new one
 // are both on some clusters and not on others, and keys have no dates. So only an earlier listing
-// can tell them apart.
+// can tell them apart. memory-update.ts has the rules for one Region, and this file those for all.
 
 import { distinctBy } from '../../core/collections.js'
 import { settleAll } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { FamilyContext } from '../context/family.js'
-import { type KeyMemory, keysOf } from '../state/key-memory.js'
+import type { ClusterSettings } from '../settings/settings.js'
+import { type KeyMemory, rememberedHashesOf } from '../state/key-memory.js'
 import type { StoredKeyMemory } from '../state/key-memory-store.js'
 import { currentOutage } from '../state/outages.js'
 import type { KeyListing } from './compare-keys.js'
-import { addListings, hashesOf, type MemoryUpdate } from './memory-update.js'
+import {
+  addListings,
+  type FirstListing,
+  listedHashesOf,
+  type MemoryUpdate,
+} from './memory-update.js'
 
 /** The command that has listed the keys. A failback counts as a sync. */
 interface RememberOptions {
@@ -27,8 +33,8 @@ export interface RememberedKeys {
   readonly unproven: ReadonlySet<string>
   /** Whether a memory may know of deletions that this run couldn't read. */
   readonly isAnyUnreadable: boolean
-  /** Whether the memory of the source's Region had a listing before this one. */
-  readonly knowsSource: boolean
+  /** The Regions whose memory had a listing before this one. */
+  readonly listedBefore: readonly RegionName[]
 }
 
 /**
@@ -45,32 +51,53 @@ export async function rememberKeys(
   const { command, from = [], dryRun } = options
   const [source] = family.settings.members
   const sourceMemory = stored.find(({ state }) => state.region === source.region)
-  const knowsSource = Boolean(sourceMemory?.memory.listings.length)
+  const listedBefore = stored.flatMap(({ state, memory }) =>
+    memory.listings.length > 0 ? state.region : [],
+  )
   // Without the source, a running standby may have the traffic, and its new keys must come home.
-  const isFullCheck =
-    command === 'check' && listings.some(({ cluster }) => cluster.role === 'source')
+  const listsSource = listings.some(({ cluster }) => cluster.role === 'source')
+  // A memory that can't be stored would begin anew every time.
+  const isSourceAnew =
+    listsSource && Boolean(sourceMemory?.version) && !listedBefore.includes(source.region)
   const context = {
     members: family.settings.members,
     isFailedOver: currentOutage(family.states.lastSeen()) !== null,
-    doubtsFirstListing: ({ cluster }: KeyListing): boolean =>
-      isFullCheck || (cluster.role === 'cold' && !from.includes(cluster.region)),
-    // A memory that can't be stored would begin anew in every check.
-    doubtsEarlierListings: isFullCheck && Boolean(sourceMemory?.version) && !knowsSource,
+    firstListingOf({ role, region }: ClusterSettings): FirstListing {
+      if (from.includes(region)) return 'trusted'
+      if (role === 'cold') return 'unproven'
+      if (!listsSource) return 'trusted'
+      return command === 'check' ? 'unproven' : 'left-to-check'
+    },
+    doubtsEarlierListing: ({ region }: ClusterSettings): boolean =>
+      isSourceAnew && !from.includes(region),
     // The source's earlier keys count too, since it may have started again from an older backup.
     proven: new Set([
-      ...keysOf(sourceMemory?.memory.listings ?? []),
-      ...hashesOf(listings.filter(({ cluster }) => cluster.region === source.region)),
+      ...rememberedHashesOf(sourceMemory?.memory.listings ?? []),
+      ...listedHashesOf(listings.filter(({ cluster }) => cluster.region === source.region)),
     ]),
   }
-  const updates = shareDeletions(stored.map((each) => addListings(each, listings, context)))
+  const updates = shareDeletions(
+    stored.map((each) => addListings(each, listings, context)),
+    family.settings.regions,
+  )
   if (!dryRun) await storeUpdates(family, updates, command)
-  return { ...summarize(updates), knowsSource }
+  // While the source is lost or skipped, the other standbys need every key.
+  const remembered = sourceMemory ? updates.flatMap(({ memory }) => memory.listings) : []
+  return {
+    deleted: findDeletions(updates),
+    unproven: new Set(remembered.flatMap(({ unproven }) => unproven)),
+    isAnyUnreadable: stored.some(({ isUnreadable }) => isUnreadable),
+    listedBefore,
+  }
 }
 
-/** Lets the Regions learn of each other's deletions, and of the end of one. */
-function shareDeletions(updates: readonly MemoryUpdate[]): MemoryUpdate[] {
+/** Lets the Regions learn of each other's deletions, and of the end of one. Those of a Region that has left the family end. */
+function shareDeletions(
+  updates: readonly MemoryUpdate[],
+  regions: readonly RegionName[],
+): MemoryUpdate[] {
   const returned = new Set(updates.flatMap((update) => update.returned))
-  const existing = keysOf(updates.flatMap(({ memory }) => memory.listings))
+  const existing = rememberedHashesOf(updates.flatMap(({ memory }) => memory.listings))
   const copies = updates.flatMap(({ memory }) => memory.deletedElsewhere)
   const deletions = new Map(
     updates.map(({ region, memory, common }) => {
@@ -88,10 +115,13 @@ function shareDeletions(updates: readonly MemoryUpdate[]): MemoryUpdate[] {
   return updates.map((update) => {
     const { region, memory } = update
     const latest = [...deletions].map(([other, keys]) => ({ region: other, keys }))
-    const ownKeys = keysOf(memory.listings)
+    const ownKeys = rememberedHashesOf(memory.listings)
     const deletedElsewhere = distinctBy([...latest, ...memory.deletedElsewhere], (d) => d.region)
       .map((other) => ({ ...other, keys: other.keys.filter((hash) => ownKeys.has(hash)).sort() }))
-      .filter((other) => other.region !== region && other.keys.length > 0)
+      .filter(
+        (other) =>
+          other.region !== region && regions.includes(other.region) && other.keys.length > 0,
+      )
       .sort((a, b) => a.region.localeCompare(b.region, 'en'))
     return {
       ...update,
@@ -139,16 +169,11 @@ function beforeReturn({ memory, returned }: MemoryUpdate): KeyMemory {
   return { ...memory, listings, deleted: [...memory.deleted, ...returned] }
 }
 
-function summarize(updates: readonly MemoryUpdate[]): Omit<RememberedKeys, 'knowsSource'> {
+function findDeletions(updates: readonly MemoryUpdate[]): RememberedKeys['deleted'] {
   // The copies matter for a Region that is lost or skipped.
   const deletions = [
     ...updates.map(({ region, memory }) => ({ region, keys: memory.deleted })),
     ...updates.flatMap(({ memory }) => memory.deletedElsewhere),
   ].flatMap(({ region, keys }) => keys.map((hash) => [hash, region] as const))
-  const listings = updates.flatMap(({ memory }) => memory.listings)
-  return {
-    deleted: new Map(distinctBy(deletions, ([hash]) => hash)),
-    unproven: new Set(listings.flatMap(({ unproven }) => unproven)),
-    isAnyUnreadable: updates.some(({ stored }) => stored.isUnreadable),
-  }
+  return new Map(distinctBy(deletions, ([hash]) => hash))
 }

@@ -88,7 +88,7 @@ export class KeyMemoryStore {
   /**
    * Replaces a memory if it has changed, unless its versions are used up, or another run was first.
    * The next listing then finds the same changes again.
-   * @returns false if the Region may still have another memory than this one
+   * @returns false if later runs may still read an outdated memory there
    */
   async write(
     stored: StoredKeyMemory,
@@ -96,9 +96,11 @@ export class KeyMemoryStore {
     priority: WritePriority,
   ): Promise<boolean> {
     const { state, version, isUnreadable } = stored
+    // A memory that AWS denies counts as empty, so it has nothing that could be outdated.
     if (version === null) return !isUnreadable
-    if (!state.isWritten) return version.text === null
     if (!isUnreadable && formatKeyMemory(memory) === formatKeyMemory(stored.memory)) return true
+    // AWS would make a secret's first version the state.
+    if (!state.isWritten) return version.text === null
     const writesUsedUntil = this.#useWrite(memory, priority)
     if (writesUsedUntil === null) return false
 

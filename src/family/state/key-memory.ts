@@ -1,5 +1,5 @@
 // The format of a Region's *key memory*: which keys its clusters had when they were last listed, and
-// which keys someone has deleted. family/keys/remember-keys.ts has the rules that fill it.
+// which keys someone has deleted. family/keys/remember-keys.ts fills it.
 
 import * as z from 'zod'
 import { isRegionName } from '../../core/ids.js'
@@ -86,8 +86,8 @@ export function keyHashOf(key: TokenKey): string {
   return hash
 }
 
-/** Returns all keys of these listings, whether they are proven or not. */
-export function keysOf(listings: readonly RememberedListing[]): Set<string> {
+/** Returns the hashes of all keys of these listings, whether they are proven or not. */
+export function rememberedHashesOf(listings: readonly RememberedListing[]): Set<string> {
   return new Set(listings.flatMap(({ keys, unproven }) => [...keys, ...unproven]))
 }
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { renderResults } from '../../../src/cli/views/command-result.js'
 import { failbackView } from '../../../src/cli/views/failover.js'
+import type { LockstepCommand } from '../../../src/core/steps/command.js'
 import { commandsIn, expectScreen } from '../../assertions/screens.js'
 import {
   BOTH,
@@ -11,9 +12,11 @@ import {
   failOver,
   KEYS,
   replaceHsms,
+  sync,
   WARM,
+  warningsOf,
 } from '../../family/keys/key-steps.js'
-import { A, B, EU, KEY_MEMORY, US } from '../../world/layout.js'
+import { A, AP, B, EU, KEY_MEMORY, US, USER } from '../../world/layout.js'
 import { failBackOne } from '../../world/recovery.js'
 import { rotatedWorld, type World } from '../../world/world.js'
 
@@ -40,7 +43,7 @@ test("a failback starts the returning Region's applications without a deleted ke
   const world = await checkedWorld({ clusters: WARM, hooks: true })
   world.hsms.deleteKey('leaked', US)
   await failOver(world)
-  world.hsms.lock('app_crypto', US)
+  world.hsms.lock(USER, US)
   await failBack(world)
   expect(world.applicationsWork(US)).toBe(true)
 })
@@ -60,6 +63,16 @@ test('--restore recovers a deleted key from the backup of a cold cluster', async
   await failOver(world, { start: [EU] })
   expect((await failBack(world, { restore: ['signing'] })).outcome).toBe('done')
   expect(world.hsms.labelsIn(US)).toEqual(BOTH)
+})
+
+test('a failback warns once if --restore names no key', async () => {
+  const world = await checkedWorld({ hooks: true })
+  await failOver(world)
+  world.hsms.lock(USER, US)
+  await failBack(world, { restore: ['signing', 'singing'] })
+  expect(warningsOf(world).filter((text) => text.includes('--restore'))).toEqual([
+    expect.stringContaining('"singing" names no key'),
+  ])
 })
 
 describe('a failback to a user who has lost every key', () => {
@@ -88,6 +101,22 @@ describe('a failback to a user who has lost every key', () => {
     const world = await wipedWorld()
     expect((await failBack(world, request)).isOver).toBe(true)
     expect(world.hsms.labelsIn(US)).toEqual(labels)
+  })
+
+  test('offers back both halves of a lost pair, and no key that the running standby has retired', async () => {
+    const world = await checkedWorld({ clusters: [...WARM, { region: AP, hsms: 0 }] })
+    world.hsms.makeKey(US, 'pair', { isPair: true })
+    await sync(world, { from: [US] })
+    world.hsms.deleteKey('leaked')
+    await failOver(world, { start: [AP] })
+    for (const label of ['signing', 'pair']) world.hsms.deleteKey(label, US)
+    const { flags } = (await failBack(world)).next?.alternative?.command as LockstepCommand
+    await failBack(world, {
+      restore: flags['restore'] as string[],
+      except: flags['except'] as string[],
+    })
+    for (const region of [US, EU])
+      expect(world.hsms.labelsIn(region)).toEqual(['pair', 'pair', 'signing'])
   })
 
   test('keeps --restore in the step after a pause, for this family alone', async () => {

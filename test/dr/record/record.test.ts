@@ -52,7 +52,7 @@ test("a record names a key that was left out, and doesn't hide a family that fai
   const label = drill.keys().flat().at(-1)?.attributes['label']
   await drill.run(`${FAILBACK} --except ${label}`)
   const page = await drill.text()
-  expect(page).toContain(`held back 1 key from ${US}/${A}: ${label}`)
+  expect(page).toContain(`left out 1 key that ${US}/${A} lacked: ${label}`)
   expect(page).toContain('no completed failback of broken')
 })
 

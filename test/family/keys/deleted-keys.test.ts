@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../../src/check/check-family.js'
 import { renderResults } from '../../../src/cli/views/command-result.js'
 import { KEYS_VIEW, keyPlanHeadline, renderKeyPlan } from '../../../src/cli/views/keys.js'
+import type { LockstepCommand } from '../../../src/core/steps/command.js'
 import type { KeySyncResult } from '../../../src/key-sync/sync-result.js'
 import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
@@ -94,6 +95,38 @@ describe('a deleted key', () => {
     expect(world.hsms.labelsIn(A)).toEqual(['signing'])
   })
 
+  test('stays out if it was renamed before its deletion', async () => {
+    const world = await checkedWorld({ keys: KEYS.slice(0, 1) })
+    world.hsms.setAttributes({ label: 'retired' }, US)
+    expect(await check(world)).toEqual(['KEYS_DIFFER', 'KEYS_DIFFER'])
+    world.hsms.deleteKey('retired', US)
+    await sync(world)
+    expect(world.hsms.labelsIn(US)).toEqual([])
+  })
+
+  test.each([
+    EU,
+    AP,
+  ])("doesn't keep its successor in %s from the Region that has deleted it", async (region) => {
+    const world = await checkedWorld()
+    for (const place of [US, AP]) world.hsms.deleteKey('leaked', place)
+    world.hsms.makeKey(region, 'leaked', { seed: 'successor' })
+    await sync(world, { to: [US] })
+    const [successor] = [...(world.hsms.in(region)[0]?.hsm.keys.keys() ?? [])].slice(-1)
+    expect(world.hsms.labelsIn(US)).toEqual(BOTH)
+    expect(world.hsms.in(US)[0]?.hsm.keys.has(successor ?? '')).toBe(true)
+  })
+
+  test('is named as what keeps its successor from a cluster', async () => {
+    const world = await checkedWorld({ clusters: WARM })
+    world.hsms.deleteKey('leaked', US)
+    world.hsms.makeKey(US, 'leaked', { seed: 'successor' })
+    const { keys } = await sync(world, { from: [US] })
+    expect(keys).toMatchObject([
+      { result: 'held-back', reason: expect.stringContaining('deleted key') },
+    ])
+  })
+
   test('stays out while its HSMs are replaced one by one', async () => {
     const world = await checkedWorld()
     replaceHsms(world, A, 'first')
@@ -166,6 +199,30 @@ describe('a deletion', () => {
     expect(world.hsms.labelsIn(AP)).toContain('imported')
   })
 
+  test('ends if the key is imported on one of two clusters in a Region', async () => {
+    const world = await checkedWorld({ clusters: TWO_IN_US })
+    world.hsms.makeKey(A, 'imported')
+    await sync(world)
+    world.hsms.deleteKey('imported')
+    await world.time.pass(86_400_000)
+    await check(world)
+    world.hsms.makeKey(A, 'imported')
+    expect((await sync(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(C)).toContain('imported')
+  })
+
+  test('ends when its Region leaves the family', async () => {
+    const world = await checkedWorld()
+    world.hsms.makeKey(US, 'new')
+    await sync(world, { to: [EU] })
+    world.hsms.deleteKey('new', EU)
+    await check(world)
+    const [source, , third] = world.settings.members
+    world.settings = { ...world.settings, members: [source, third ?? source], regions: [US, AP] }
+    expect((await sync(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(AP)).toContain('new')
+  })
+
   test('is remembered anew if a restored key is deleted again', async () => {
     const world = await checkedWorld()
     world.hsms.deleteKey('leaked', US)
@@ -214,6 +271,15 @@ describe("a key isn't deleted", () => {
     world.hsms.makeKey(US, 'moved', { owner: 'other' })
     await sync(world)
     expect(world.hsms.labelsIn(EU)).toContain('moved')
+  })
+
+  test('if a user outside the family owns it now, and shares it', async () => {
+    const settings = { users: [{ type: 'CU', name: USER }] } as const
+    const world = await checkedWorld({ users: [USER, 'outsider'], settings })
+    world.hsms.makeKey(US, 'moved')
+    await check(world)
+    world.hsms.makeKey(US, 'moved', { owner: 'outsider', sharedWith: [USER] })
+    expect(await check(world)).not.toContain('KEYS_DELETED')
   })
 
   test("if its owner couldn't list it", async () => {
@@ -287,6 +353,21 @@ describe('the finding about a deleted key', () => {
     ])
   })
 
+  test('about many keys restores no key of another finding', async () => {
+    const world = await checkedWorld()
+    const labels = Array.from({ length: 11 }, (_, index) => `data-${index}`)
+    for (const label of labels) world.hsms.makeKey(US, label)
+    await sync(world)
+    for (const region of [US, EU]) world.hsms.deleteKey('leaked', region)
+    for (const label of labels) world.hsms.deleteKey(label, US)
+    const { findings } = await world.run(checkFamily)
+    const finding = findings.find(({ message }) => message.headline.includes('11 keys'))
+    const { flags } = finding?.remedy?.alternative?.command as LockstepCommand
+    expect(flags['restore']).toEqual(['all'])
+    await sync(world, { restore: ['all'], except: flags['except'] as string[] })
+    expect(world.hsms.labelsIn(US)).toEqual([...labels, 'signing'].sort())
+  })
+
   test('follows the plan of a sync, and names every cluster that still has the key', async () => {
     const world = await checkedWorld()
     world.hsms.deleteKey('leaked', US)
@@ -349,6 +430,34 @@ describe('a key that the source lacks', () => {
     expect(world.hsms.labelsIn(US)).toEqual(BOTH)
   })
 
+  test('at the first check needs a person although a scheduled sync has come before', async () => {
+    const world = await lackingAtFirst()
+    await sync(world, { from: [US] })
+    expect(textOf(renderKeyPlan(await plansOf(world, { dryRun: true })))).toContain(
+      'deleted on the source',
+    )
+    await check(world)
+    await sync(world)
+    expect(world.hsms.labelsIn(US)).toEqual(['signing'])
+  })
+
+  test('at the first check is copied with --restore, and the plan says so', async () => {
+    const world = await lackingAtFirst()
+    await check(world)
+    expect(textOf(renderKeyPlan(await plansOf(world, { yes: true, restore: ['all'] })))).toContain(
+      '--restore brings',
+    )
+    expect(world.hsms.labelsIn(US)).toEqual(BOTH)
+  })
+
+  test('at the first check needs a person even if the sync leaves the source out', async () => {
+    const world = await rotatedWorld({ keys: KEYS })
+    for (const region of [US, AP]) world.hsms.deleteKey('leaked', region)
+    await check(world)
+    await sync(world, { from: [EU], to: [AP] })
+    expect(world.hsms.labelsIn(AP)).toEqual(['signing'])
+  })
+
   test('after the first check is copied without a warning', async () => {
     const world = await checkedWorld()
     world.hsms.makeKey(EU, 'new')
@@ -357,12 +466,15 @@ describe('a key that the source lacks', () => {
     expect(world.hsms.labelsIn(US)).toContain('new')
   })
 
-  test("needs a person if the source's state was created again since the last check", async () => {
+  test.each([
+    ['a check', check],
+    ['a scheduled sync', (world: World) => sync(world, { from: [US] })],
+  ])("needs a person if %s finds that the source's state was created again", async (_, command) => {
     const world = await checkedWorld()
     world.hsms.deleteKey('leaked', US)
     world.hsms.makeKey(EU, 'new')
     await recreateState(world, US)
-    await check(world)
+    await command(world)
     await sync(world)
     expect(world.hsms.labelsIn(US)).toEqual(['new', 'signing'])
   })
