@@ -7,7 +7,14 @@ import { includesCredentials } from '../../src/family/secrets/credentials.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
-import { ADMIN_SECRET, ADMIN_STATE, FIRST_PASSWORD, isAdminName, STATE } from '../world/layout.js'
+import {
+  ADMIN_SECRET,
+  ADMIN_STATE,
+  FIRST_PASSWORD,
+  isAdminName,
+  KEY_MEMORY,
+  STATE,
+} from '../world/layout.js'
 import type { World } from '../world/world.js'
 import { MAX_READ_LAG_MS } from '../world/world.js'
 import { AdminChecker } from './admin-checker.js'
@@ -131,7 +138,8 @@ export class Checker {
     const { name, region = '', outcome, user, secret } = call
     if (run.skip.includes(region)) this.fail(1, `run ${call.pid} calls ${region}, which it skips`)
     this.done.onCall(call, run)
-    if (outcome === undefined) return
+    // The key memory shares the state's secret, but the checkers below mean only the state.
+    if (outcome === undefined || call.label === KEY_MEMORY) return
     if (this.failovers.onCall(call, run)) this.keys.onOutageEnd(run)
     this.#takeovers.onCall(call)
     this.#refusals.onCall(call, run)

@@ -1,6 +1,6 @@
 import type { Secret } from '../../src/core/text/secret.js'
 import type { Call } from '../world/calls.js'
-import { ADMIN_STATE, FIRST_PASSWORD, STATE } from '../world/layout.js'
+import { ADMIN_STATE, FIRST_PASSWORD, KEY_MEMORY, STATE } from '../world/layout.js'
 import { BEGINNING } from '../world/virtual-time.js'
 import type { World } from '../world/world.js'
 
@@ -22,14 +22,15 @@ export class Log {
   addCall(call: Call): void {
     if (/^(Get|Describe|list|open|quorum|ping)/.test(call.name)) return
     const { region = '', secret } = call
-    const isState = secret === STATE || secret === ADMIN_STATE
+    const isState = call.label !== KEY_MEMORY && (secret === STATE || secret === ADMIN_STATE)
     const state = isState ? ` (${this.#formatState(region, secret)})` : ''
     this.add(`    run ${call.pid}: ${this.formatCall(call)}: ${call.outcome ?? 'lost'}${state}`)
   }
 
   /** Formats a call, such as `login app_crypto p2 eu-west-1 hsm-bbbbbbbbbbc`. */
-  formatCall({ name, user, password, key, secret, region, hsmIds }: Call): string {
-    const words = [name, user, password && this.aliasOf(password), key, secret, region, hsmIds]
+  formatCall({ name, user, password, key, secret, label, region, hsmIds }: Call): string {
+    const stored = label === KEY_MEMORY ? label : secret
+    const words = [name, user, password && this.aliasOf(password), key, stored, region, hsmIds]
     return words.filter((word) => word !== undefined).join(' ')
   }
 

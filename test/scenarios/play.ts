@@ -1,5 +1,6 @@
 import type { RegionName } from '../../src/core/ids.js'
 import type { ClusterSettings } from '../../src/family/settings/settings.js'
+import { CURRENT } from '../../src/simulator/aws/secret-versions.js'
 import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../world/calls.js'
 import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
@@ -44,7 +45,7 @@ type FaultPoints = readonly (readonly [CallPattern, number])[]
 const DEFAULT_FAULT_POINTS: FaultPoints = [
   [{}, 130],
   [{ name: 'PutSecretValue' }, 22],
-  [{ name: 'PutSecretValue', secret: STATE }, 17],
+  [{ name: 'PutSecretValue', secret: STATE, label: CURRENT }, 17],
   [{ name: 'login' }, 13],
   [{ name: 'setPassword' }, 1],
   [{ name: 'setPassword' }, 3],
@@ -71,8 +72,8 @@ const SYNC_FAULT_POINTS: FaultPoints = [
 ]
 const FAILBACK_FAULT_POINTS: FaultPoints = [
   [{}, 80],
-  [{ name: 'PutSecretValue', secret: STATE }, 12],
-  [{ name: 'PutSecretValue', secret: STATE }, 8],
+  [{ name: 'PutSecretValue', secret: STATE, label: CURRENT }, 12],
+  [{ name: 'PutSecretValue', secret: STATE, label: CURRENT }, 8],
   [{ name: 'login' }, 10],
   [{ name: 'setPassword' }, 1],
   [{ name: 'listKeys' }, 6],

@@ -1,7 +1,7 @@
 import type { ClusterId } from '../../src/core/ids.js'
 import { hashRefusedPassword } from '../../src/family/state/refusals.js'
 import type { Call } from '../world/calls.js'
-import { ADMIN_STATE, isAdminName, STATE } from '../world/layout.js'
+import { ADMIN_STATE, isAdminName, KEY_MEMORY, STATE } from '../world/layout.js'
 import { MAX_READ_LAG_MS, type World } from '../world/world.js'
 import type { StartedCommand } from './commands.js'
 
@@ -55,6 +55,7 @@ export class RefusalChecker {
     const wasHindered = this.world.calls.all.some(
       (call) =>
         call.pid === pid &&
+        call.label !== KEY_MEMORY &&
         (call.fault || (call.name === 'PutSecretValue' && call.outcome !== 'done')),
     )
     if (!wasHindered) this.#markKnown(pid, (refused) => refused.pid === pid)

@@ -8,7 +8,7 @@ import {
   onePerIdentity,
 } from '../../src/family/secrets/credentials.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
-import { isAdminName, STATE } from '../world/layout.js'
+import { isAdminName, KEY_MEMORY, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import type { Claims, StartedCommand } from './commands.js'
 import type { FailoverChecker } from './failover-checker.js'
@@ -168,7 +168,7 @@ export class RestartChecker {
     )
     const calls = this.world.calls.all
       .slice(stop.firstCall)
-      .filter(({ pid }) => pid === run.process.pid)
+      .filter(({ pid, label }) => pid === run.process.pid && label !== KEY_MEMORY)
     const hasCopyFailed = calls.some(
       (call) => /^(replicate|share)Key/.test(call.name) && hasFailed(call),
     )
@@ -204,7 +204,9 @@ export class RestartChecker {
 
   #wasTakenOver({ run, region }: Pick<Stop, 'run' | 'region'>): boolean {
     const writes = this.world.calls.matching({ name: 'PutSecretValue', secret: STATE, region })
-    const holder = writes.findLast(({ outcome }) => outcome === 'done')
+    const holder = writes.findLast(
+      ({ outcome, label }) => outcome === 'done' && label !== KEY_MEMORY,
+    )
     return holder?.pid !== run.process.pid
   }
 
