@@ -20,6 +20,7 @@ import { MAX_READ_LAG_MS } from '../world/world.js'
 import { AdminChecker } from './admin-checker.js'
 import { ColdStartChecker } from './cold-start-checker.js'
 import type { Claims, StartedCommand } from './commands.js'
+import { DeletionChecker } from './deletion-checker.js'
 import { DoneChecker } from './done-checker.js'
 import { FailoverChecker } from './failover-checker.js'
 import { IntentChecker } from './intent-checker.js'
@@ -59,6 +60,7 @@ export class Checker {
   readonly restarts: RestartChecker
   readonly intent: IntentChecker
   readonly keys: KeyChecker
+  readonly deletions: DeletionChecker
   readonly userSwitches: UserSwitchChecker
   readonly coldStarts: ColdStartChecker
   readonly failovers: FailoverChecker
@@ -103,9 +105,13 @@ export class Checker {
       (reason) => this.fail('of the plan', reason),
     )
     this.coldStarts = new ColdStartChecker(world, (reason) => this.fail('of the command', reason))
+    this.deletions = new DeletionChecker(world, this.failovers, (promise, reason) =>
+      this.fail(promise, reason),
+    )
     this.keys = new KeyChecker(
       world,
       this.failovers,
+      this.deletions,
       (run, hsm) => this.#wasExcusedDuring(run, hsm),
       (promise, reason) => this.fail(promise, reason),
     )
@@ -138,6 +144,7 @@ export class Checker {
     const { name, region = '', outcome, user, secret } = call
     if (run.skip.includes(region)) this.fail(1, `run ${call.pid} calls ${region}, which it skips`)
     this.done.onCall(call, run)
+    this.deletions.onCall(call, run)
     // The key memory shares the state's secret, but the checkers below mean only the state.
     if (outcome === undefined || call.label === KEY_MEMORY) return
     if (this.failovers.onCall(call, run)) this.keys.onOutageEnd(run)
@@ -192,6 +199,7 @@ export class Checker {
     this.#requireCreationReported(run, result)
     this.#schedule.onRunEnd(run, result)
     this.failovers.onRunEnd(run, result)
+    this.deletions.onRunEnd(run, result)
     this.keys.onRunEnd(run, result)
     this.userSwitches.onRunEnd(run, result)
     this.coldStarts.onRunEnd(run, result)

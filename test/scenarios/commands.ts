@@ -8,6 +8,7 @@ import { followedBy, type Step } from '../../src/core/steps/step.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import type { UserPasswordFlag } from '../../src/family/context/given-passwords.js'
 import { FailedResult } from '../../src/family/results/command-result.js'
+import type { Finding } from '../../src/family/results/findings.js'
 import { PROMPT_SOURCE } from '../../src/family/settings/password-source.js'
 import { syncKeys } from '../../src/key-sync/sync-keys.js'
 import type { KeySyncResult, SyncedKey } from '../../src/key-sync/sync-result.js'
@@ -41,6 +42,10 @@ export interface CommandLine
   readonly noKeys?: boolean
   /** The references of a failback's `--except`. */
   readonly except?: readonly string[]
+  /** The values of the `--restore` of a sync or a failback. */
+  readonly restore?: readonly string[] | undefined
+  /** Whether a sync or a failback knows that no person confirms its copies, as with `--yes`. */
+  readonly yes?: boolean
   /** Whether a person says no when a failback asks to copy keys. */
   readonly declinesKeys?: boolean
   /** For a job with `--all`: whether another family comes before or after the scenario's. */
@@ -59,6 +64,14 @@ export interface CommandLine
   /** How long a person looks at the plan. If it's undefined, the command has `--yes`. */
   readonly answersAfterMs?: number | undefined
 }
+
+/** The commands that may list keys, and then write the key memory. */
+export const LISTING_COMMANDS: readonly CommandLine['command'][] = [
+  'check',
+  'sync',
+  'failover',
+  'failback',
+]
 
 /** A command that has been started. */
 export interface StartedCommand extends CommandLine {
@@ -88,6 +101,8 @@ export interface Claims {
   readonly sync?: KeySyncResult
   /** The keys that a failback has found missing. */
   readonly missingKeys?: readonly SyncedKey[]
+  /** The references of the keys that it says someone has deleted. */
+  readonly deletedKeys?: readonly string[]
   /** The step with which its screen ends. */
   readonly next: Step | null
   /** What `--json` prints, and what `notify` sends. */
@@ -138,13 +153,16 @@ export async function runCommand(
         await checkFamily(family, { skip, retry, adminLogin, ...(noKeys && { keys: false }) }),
       )
     case 'sync': {
-      const { from = [], to = [] } = line
+      const { from = [], to = [], yes, restore } = line
       const confirm = () => family.clock.wait(answersAfterMs ?? 0).then(() => true)
       const families = await asFamilies(family, skip)
-      const results = await syncKeys(families, { from, to, dryRun: false, confirm })
+      const results = await syncKeys(families, { from, to, yes, restore, dryRun: false, confirm })
       const [result] = results as [KeySyncResult | FailedResult]
       const { outcome: summary, error, next } = result
-      const sync = result instanceof FailedResult ? {} : { sync: result }
+      const sync =
+        result instanceof FailedResult
+          ? {}
+          : { sync: result, deletedKeys: deletedKeysIn(result.findings) }
       return { ...claimsOf(null, null), summary, error, next, ...sync, shown: result }
     }
     case 'admin':
@@ -177,6 +195,7 @@ export async function runCommand(
         ...claims,
         summary: result.outcome,
         missingKeys: result.keys,
+        deletedKeys: deletedKeysIn(result.findings),
         returned: result.returned,
         next: result.next && followedBy(forKeys, result.next),
         shown: result,
@@ -217,9 +236,7 @@ export function describeCommand(line: CommandLine, log: Log): string {
     line.next && '--new-password',
     line.from && `--from ${line.from}`,
     line.start?.[0] && `--start ${line.start}`,
-    line.noKeys && '--no-keys',
-    line.except?.[0] && `--except ${line.except}`,
-    line.declinesKeys && '(the person declines to copy keys)',
+    describeKeyFlags(line),
     line.to?.[0] && `--to ${line.to}`,
     line.neighbor && `--all (another family comes ${line.neighbor})`,
     pauseBefore && `--pause-before ${pauseBefore}`,
@@ -230,6 +247,17 @@ export function describeCommand(line: CommandLine, log: Log): string {
     line.restored?.map((clusterId) => `--admin-password ${clusterId}=FIRST`).join(' '),
     line.wrongAdmin && '--admin-password WRONG',
     line.answersAfterMs === undefined && command !== 'check' && '--yes',
+  ]
+  return words.filter(Boolean).join(' ')
+}
+
+function describeKeyFlags({ noKeys, except, restore, yes, declinesKeys }: CommandLine): string {
+  const words = [
+    noKeys && '--no-keys',
+    except?.[0] && `--except ${except}`,
+    restore?.[0] && `--restore ${restore}`,
+    yes && '(nobody confirms the copies)',
+    declinesKeys && '(the person declines to copy keys)',
   ]
   return words.filter(Boolean).join(' ')
 }
@@ -260,9 +288,15 @@ function claimsOf(
     // If a check follows a change, the screen shows only what the check has found.
     working: check ? checked.filter(({ works }) => works).map(nameOf) : (change?.working ?? []),
     ready: checked.filter(({ state }) => state === 'ready').map(nameOf),
+    deletedKeys: deletedKeysIn(findings),
     next: (check ?? change)?.next ?? null,
     shown: [check, change, change && resultNotice(change, changeView())],
   }
+}
+
+function deletedKeysIn(findings: readonly Finding[]): string[] {
+  const messages = findings.flatMap(({ code, message }) => (code === 'KEYS_DELETED' ? message : []))
+  return JSON.stringify(messages).match(/0x[\da-f]{16}/g) ?? []
 }
 
 function stagedRegions({ events }: Process): string[] {

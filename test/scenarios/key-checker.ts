@@ -5,6 +5,7 @@ import type { PlacedHsm } from '../world/hsms.js'
 import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import type { Claims, StartedCommand } from './commands.js'
+import { type DeletionChecker, isRestoredBy } from './deletion-checker.js'
 import type { FailoverChecker } from './failover-checker.js'
 import { hsmsWithHiddenRefusal } from './hidden-refusals.js'
 import type { Violation } from './violation.js'
@@ -34,6 +35,7 @@ export class KeyChecker {
   constructor(
     private readonly world: World,
     private readonly failovers: FailoverChecker,
+    private readonly deletions: DeletionChecker,
     private readonly wasExcusedDuring: (run: StartedCommand, hsm: PlacedHsm) => boolean,
     private readonly fail: (promise: Violation['promise'], reason: string) => void,
   ) {}
@@ -68,7 +70,7 @@ export class KeyChecker {
     if (alternate) this.#requireShared(call, run)
   }
 
-  /** Checks that every cluster has the keys when a failback ends the outage (promise 3). */
+  /** Checks that every cluster has the keys when a failback ends the outage (promise 12). */
   onOutageEnd(run: StartedCommand): void {
     for (const hsm of this.#visibleKeys.get(run)?.keys() ?? []) this.#requireAllKeys(run, hsm)
   }
@@ -83,19 +85,29 @@ export class KeyChecker {
   /**
    * Checks that an HSM has the keys that any HSM had when a failback began, except those of
    * `--except`.
+   * @param includesDeleted whether deleted keys count too. A failback doesn't wait for those, but they
+   *   keep it from ending with 0.
    */
-  #requireAllKeys(run: StartedCommand, hsm: PlacedHsm): void {
+  #requireAllKeys(run: StartedCommand, hsm: PlacedHsm, includesDeleted = false): void {
     const keys = [...(this.#visibleKeys.get(run) ?? [])].flatMap(([source, sourceKeys]) =>
       this.wasExcusedDuring(run, source) ? [] : sourceKeys,
     )
-    for (const { reference } of keys)
-      if (!run.except?.includes(reference)) this.#requireKey(run, hsm, reference)
+    const needed = keys
+      .filter(({ reference }) => !run.except?.includes(reference))
+      .filter(
+        (key) =>
+          includesDeleted || isRestoredBy(run, key) || !this.deletions.wasDeleted(key.reference),
+      )
+    for (const { reference } of needed) this.#requireKey(12, run, hsm, reference)
   }
 
-  /** Checks that every HSM has the keys if a run says "copied", "done" or "ready" (promise 3). */
-  onRunEnd(run: StartedCommand, { sync, summary }: Claims): void {
+  /** Checks that every HSM has the keys if a run says "copied", "done" or "ready" (promises 3 and 12). */
+  onRunEnd(run: StartedCommand, { sync, summary, returned = [] }: Claims): void {
     const visible = this.#visibleKeys.get(run)
-    if (visible === undefined || run.command === 'failback') return
+    if (visible === undefined) return
+    if (summary === 'done' && returned.length > 0)
+      for (const hsm of visible.keys()) this.#requireAllKeys(run, hsm, true)
+    if (run.command === 'failback') return
     if (sync) this.#requireCopied(run, sync)
     if (summary !== (sync ? 'done' : 'ready')) return
     const { alternate, members } = this.world.settings
@@ -110,14 +122,14 @@ export class KeyChecker {
       this.wasExcusedDuring(run, hsm) ? [] : hsmKeys,
     )
     for (const [hsm] of compared)
-      for (const { reference } of keys) this.#requireKey(run, hsm, reference, alternate)
+      for (const { reference } of keys) this.#requireKey(12, run, hsm, reference, alternate)
   }
 
   #requireCopied(run: StartedCommand, { keys }: KeySyncResult): void {
     for (const { to, reference } of keys.filter(({ result }) => result === 'copied')) {
       const hsms = [...(this.#visibleKeys.get(run)?.keys() ?? [])]
       for (const hsm of hsms.filter(({ clusterId }) => to.endsWith(clusterId)))
-        this.#requireKey(run, hsm, reference)
+        this.#requireKey(3, run, hsm, reference)
     }
   }
 
@@ -125,7 +137,13 @@ export class KeyChecker {
    * Checks that an HSM has a key, unless the HSM has been deleted.
    * @param isUsable whether the run also claims that the applications' user can use the key
    */
-  #requireKey(run: StartedCommand, placed: PlacedHsm, reference: string, isUsable = false): void {
+  #requireKey(
+    promise: 3 | 12,
+    run: StartedCommand,
+    placed: PlacedHsm,
+    reference: string,
+    isUsable = false,
+  ): void {
     const keys =
       isUsable && !this.wasExcusedDuring(run, placed)
         ? keysSeenBy(this.#activeNames(placed.region), placed)
@@ -134,7 +152,10 @@ export class KeyChecker {
       return
     // Exception "hidden-owner": a listing leaves out an HSM that has refused the login.
     if (!hsmsWithHiddenRefusal(this.world, run.process.pid).includes(placed.hsmId))
-      this.fail(3, `run ${run.process.pid} vouches for ${reference}, which ${placed.hsmId} lacks`)
+      this.fail(
+        promise,
+        `run ${run.process.pid} vouches for ${reference}, which ${placed.hsmId} lacks`,
+      )
   }
 
   /**

@@ -8,6 +8,7 @@ import { hasAllCredentials, includesCredential } from '../../src/family/secrets/
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { again, stepText, textOf } from '../assertions/screens.js'
 import type { Claims, CommandLine } from './commands.js'
+import { decideOnDeletedKeys } from './deletions.js'
 import { hiddenRefusals, hsmsWithHiddenRefusal } from './hidden-refusals.js'
 import { actAsKeyOwner, giveUsersOneId } from './key-owners.js'
 import { currentCredentials, hasFailedToShare, isRefusalHidden, runOnce } from './recovery.js'
@@ -31,6 +32,9 @@ const MAX_FAILBACKS = 6
  */
 const MAX_EXTRA_STEPS = 3
 
+/** The limit for finishing or undoing deletions. A step names only one group of keys. */
+const MAX_DELETION_STEPS = 6
+
 const COMMANDS: Record<string, CommandLine['command']> = {
   check: 'check',
   repair: 'repair',
@@ -48,6 +52,8 @@ interface PastedCommand {
   readonly line: CommandLine
   /** Whether a key's owner has just done what the screen asked for. */
   readonly isAfterHelp?: boolean
+  /** Whether it follows a person's decision on deleted keys. */
+  readonly isForDeletion?: boolean
 }
 
 /** The step with which a screen ends, and the command that has shown it. */
@@ -63,7 +69,12 @@ interface Screen {
 export async function followNextSteps(scenario: Scenario): Promise<void> {
   const { checker, random } = scenario
   let screen = random.chance(0.7) ? lastScreen(scenario) : null
-  const stepsLeft = { usual: MAX_STEPS, failback: MAX_FAILBACKS, extra: MAX_EXTRA_STEPS }
+  const stepsLeft = {
+    usual: MAX_STEPS,
+    failback: MAX_FAILBACKS,
+    extra: MAX_EXTRA_STEPS,
+    deletion: MAX_DELETION_STEPS,
+  }
   let stepsTaken = 0
   while (checker.violation === null) {
     const step = (screen && chooseStep(scenario, screen)) ?? (await runCheckForStep(scenario))
@@ -77,7 +88,12 @@ export async function followNextSteps(scenario: Scenario): Promise<void> {
   }
 }
 
-function budgetFor({ isAfterHelp, line }: PastedCommand): 'usual' | 'failback' | 'extra' {
+function budgetFor({
+  isAfterHelp,
+  isForDeletion,
+  line,
+}: PastedCommand): 'usual' | 'failback' | 'extra' | 'deletion' {
+  if (isForDeletion) return 'deletion'
   if (isAfterHelp || line.command === 'sync' || line.start?.length) return 'extra'
   return line.command === 'failback' ? 'failback' : 'usual'
 }
@@ -122,6 +138,12 @@ function chooseStep(scenario: Scenario, { next, after }: Screen): PastedCommand 
   for (const row of stepText(next).split('\n')) log.add(`    | ${row}`)
   const isAfterHelp = actAsKeyOwner(scenario, next) || giveUsersOneId(scenario, next)
   if (next?.alternative?.alternative) checker.fail(10, 'a step has more than two commands')
+  const decision = decideOnDeletedKeys(scenario, next)
+  if (decision !== null) {
+    const { command } = (decision === 'restore' ? next?.alternative : next) ?? {}
+    const line = command instanceof LockstepCommand && toCommandLine(scenario, command, after)
+    return { line: line || { command: 'check', skip: [] }, isForDeletion: true }
+  }
   const choices = [next ?? [], next?.alternative ?? []].flat()
   const steps = choices.flatMap(({ instruction, command }): PastedCommand | [] => {
     const line = command instanceof LockstepCommand ? toCommandLine(scenario, command, after) : null
@@ -188,6 +210,7 @@ function toCommandLine(
     to: base.to ?? valuesOf<RegionName>('to'),
     ...(flags['from'] && { from: valuesOf<RegionName>('from') }),
     except: base.except ?? valuesOf('except'),
+    restore: [base.restore, valuesOf('restore')].flatMap((names) => names ?? []),
     noKeys: base.noKeys || flags['no-keys'] === true,
     start: base.start ?? valuesOf<RegionName>('start'),
     retry: flags['retry'] === true || wasStranded,
@@ -197,6 +220,7 @@ function toCommandLine(
     // The admin's password has been corrected with the other faults.
     wrongAdmin: false,
     declinesKeys: false,
+    yes: false,
   }
   return withTypedPasswords(scenario, line, valuesOf('current-password'), valuesOf('new-password'))
 }

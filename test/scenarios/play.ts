@@ -2,10 +2,11 @@ import type { RegionName } from '../../src/core/ids.js'
 import type { ClusterSettings } from '../../src/family/settings/settings.js'
 import { CURRENT } from '../../src/simulator/aws/secret-versions.js'
 import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../world/calls.js'
-import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
+import { ADMIN_SECRET, ADMIN_STATE, KEY_MEMORY, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
 import { MAX_CREATE_LAG_MS } from './cold-start-checker.js'
-import type { CommandLine, StartedCommand } from './commands.js'
+import { type CommandLine, LISTING_COMMANDS, type StartedCommand } from './commands.js'
+import { playDeletion } from './deletions.js'
 import type { SettingsEdit } from './edits.js'
 import { degradeRegion, disturbAws, disturbWorld, makeKeys } from './faults.js'
 import { findLeak } from './leaks.js'
@@ -86,6 +87,10 @@ const START_FAULT_POINTS: FaultPoints = [
   [{ name: 'DescribeClusters' }, 4],
   [{ name: 'DescribeClusters' }, 25],
 ]
+const MEMORY_FAULT_POINTS: FaultPoints = [
+  [{ name: 'GetSecretValue', label: KEY_MEMORY }, 5],
+  [{ name: 'PutSecretValue', label: KEY_MEMORY }, 3],
+]
 const SHARING_FAULT_POINTS: FaultPoints = [[{ name: 'shareKey' }, 2]]
 const SIGNING_FAULT_POINTS: FaultPoints = [
   [{ name: 'requestApproval' }, 3],
@@ -108,6 +113,8 @@ export interface PlayedScenario {
   readonly usedExceptions: readonly string[]
   /** The edits of lockstep.yaml that it has made. */
   readonly edits: readonly SettingsEdit[]
+  /** What has become of its deleted keys. */
+  readonly keyEvents: readonly string[]
 }
 
 /** The two ways in which a person recovers from a scenario's trouble. */
@@ -131,9 +138,9 @@ async function playWithRecovery(
   recovery: keyof typeof RECOVERIES,
 ): Promise<PlayedScenario> {
   const scenario = new Scenario(seed)
-  const { world, random, checker, editor, log } = scenario
+  const { world, random, checker, editor, deletions, log } = scenario
   const hasJobs = world.settings.everyMs !== undefined
-  if (random.chance(hasJobs ? 0.9 : 0.3) || editor.pending.length > 0)
+  if (random.chance(hasJobs ? 0.9 : 0.3) || editor.pending.length > 0 || deletions.isPlanned)
     await scenario.start({ command: 'rotate', skip: [] }).process.stopped()
   if (hasJobs) await world.time.pass(EVERY_MS)
   if (random.chance(0.7)) world.signingMs = () => random.pick(SIGNING_MS)
@@ -150,6 +157,7 @@ async function playWithRecovery(
     lines: log.lines,
     usedExceptions: checker.restarts.usedExceptions,
     edits: editor.made,
+    keyEvents: checker.deletions.events,
   }
 }
 
@@ -158,6 +166,7 @@ async function playRound(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
   await world.time.pass(random.pick(PAUSES_MS))
   await perhapsEditSettings(scenario)
+  await playDeletion(scenario, runWithFaults)
   if (random.chance(0.4)) disturbWorld(scenario)
   await perhapsLoseUser(scenario)
   if (random.chance(0.25)) await makeAndSyncKeys(scenario)
@@ -206,6 +215,9 @@ async function runWithFaults(scenario: Scenario, line = randomCommand(scenario))
     ...(line.start?.length ? START_FAULT_POINTS : []),
     ...(layout.alternate && line.command === 'rotate' ? SHARING_FAULT_POINTS : []),
     ...(layout.quorum || layout.mfa ? SIGNING_FAULT_POINTS : []),
+    ...(scenario.deletions.isPlanned && LISTING_COMMANDS.includes(line.command)
+      ? MEMORY_FAULT_POINTS
+      : []),
   ]
   const removals = Array.from({ length: random.pick([0, 1, 2, 2, 3, 4]) }, () => {
     const [pattern, count] = random.pick(faultPoints)

@@ -122,7 +122,9 @@ export class RestartChecker {
     // An undo that needs no write needs only the state.
     const needsSecret =
       stop.undoCall === Infinity || stop.wasWaiting || this.#writesOf(stop).length > 0
-    const needed = calls.filter(({ secret }) => secret === STATE || (secret && needsSecret))
+    const needed = calls.filter(
+      ({ secret, label }) => label !== KEY_MEMORY && (secret === STATE || (secret && needsSecret)),
+    )
     const isDenied = needed.some((call) => hasFailed(call) && !isRetryable(call))
     if (isDenied || (needed.some(hasFailed) && hasLastingOutage(calls))) return 'secrets-manager'
     // Exception "after-change": lockstep has no other way to start applications.
@@ -163,8 +165,15 @@ export class RestartChecker {
     const { run, region } = stop
     if (run.command !== 'failback' || run.noKeys) return null
     if (!this.failovers.mayBeLostFor(run).includes(region)) return null
+    // Exception "wiped-user": a failback pauses if a returning user has lost every key.
+    const isAboutDeleted = claims?.error?.message.includes('someone has deleted every key')
+    if (isAboutDeleted && this.#hasKeylessUser(this.failovers.mayBeLostFor(run)))
+      return 'wiped-user'
     const unsyncedKeys = claims?.missingKeys?.filter(
-      (key) => key.region === region && !['copied', 'shared'].includes(key.result),
+      (key) =>
+        key.region === region &&
+        !['copied', 'shared'].includes(key.result) &&
+        key.history !== 'deleted',
     )
     const calls = this.world.calls.all
       .slice(stop.firstCall)
@@ -190,6 +199,15 @@ export class RestartChecker {
       !hasAllCredentials(this.world.settings, this.world.published(region)) &&
       stop.undoCall !== Infinity
     return isUnlisted || lacksLease || lacksPassword ? 'keys-unknown' : null
+  }
+
+  #hasKeylessUser(regions: readonly string[]): boolean {
+    const { world } = this
+    return regions
+      .flatMap((region) => world.hsms.in(region))
+      .some(({ region, clusterId }) =>
+        world.published(region).some(({ user }) => !world.hsms.hasKey(user.name, clusterId)),
+      )
   }
 
   /** Tells whether an undo has no working password to go back to. */

@@ -24,12 +24,14 @@ if (scenarios > 1) Error.stackTraceLimit = 0
 
 const failed: number[] = []
 const exceptions = new Map<string, number>()
+const keyCounts = new Map<string, number>()
 let played = 0
 let edited = 0
 while (played < scenarios && !(values.bail && failed.length > 0)) {
   const seed = firstSeed + played
-  const { violation, lines, usedExceptions, edits } = await playScenario(seed)
+  const { violation, lines, usedExceptions, edits, keyEvents } = await playScenario(seed)
   for (const name of usedExceptions) exceptions.set(name, (exceptions.get(name) ?? 0) + 1)
+  for (const name of keyEvents) keyCounts.set(name, (keyCounts.get(name) ?? 0) + 1)
   played += 1
   if (edits.length > 0) edited += 1
   const users = await playUsersScenario(seed)
@@ -40,11 +42,20 @@ while (played < scenarios && !(values.bail && failed.length > 0)) {
   console.log(`Scenario ${seed} breaks promise ${broken.promise}: ${broken.reason}`)
 }
 
-const counts = [...exceptions].map(([name, count]) => `${name} ${count}`).sort()
-console.log(`Regions that a run has left stopped, by exception: ${counts.join(', ') || 'none'}`)
+console.log(`Regions that a run has left stopped, by exception: ${formatCounts(exceptions)}`)
+console.log(`Deleted keys: ${formatCounts(keyCounts)}`)
 console.log(`Scenarios that have edited the settings: ${edited}`)
 console.log(`${played - failed.length} of ${played} scenarios have kept the promises.`)
 if (failed.length > 0) {
   console.log(`To read the first that hasn't:\nnpm run scenarios -- --count 1 --seed ${failed[0]}`)
   process.exitCode = 1
+}
+
+function formatCounts(counts: ReadonlyMap<string, number>): string {
+  return (
+    [...counts]
+      .map(([name, count]) => `${name} ${count}`)
+      .sort()
+      .join(', ') || 'none'
+  )
 }

@@ -37,6 +37,15 @@ export const MAX_HOOK_MS = 8 * 60_000
  */
 export const PROVISION_MS = 20_000
 
+/** What a scenario needs to delete keys. */
+interface DeletionPlan {
+  readonly isPlanned: boolean
+  /** The source of all choices about deletions, so that these don't affect a scenario without any. */
+  readonly random: Random
+  /** The references of the keys that a person has deleted on purpose. */
+  readonly retired: Set<string>
+}
+
 /** A random world, in which the checker and the log see every call. */
 export class Scenario {
   readonly random: Random
@@ -45,6 +54,7 @@ export class Scenario {
   readonly log: Log
   readonly checker: Checker
   readonly editor: SettingsEditor
+  readonly deletions: DeletionPlan
   readonly runs: StartedCommand[] = []
   /** The labels of the keys that applications have made. */
   readonly keyLabels: string[] = []
@@ -58,6 +68,7 @@ export class Scenario {
     this.log = new Log(this.world)
     this.checker = new Checker(this.world, this.log, this.hasKeys)
     this.editor = new SettingsEditor(this.world, this.log, editPlan)
+    this.deletions = planDeletions(seed, this.layout)
 
     const { calls, cloud } = this.world
     const readLagMs = random.pick([0, 0, 1000, MAX_READ_LAG_MS])
@@ -110,6 +121,7 @@ export class Scenario {
     const run: StartedCommand = { ...line, line, process, startedAt: world.time.now(), plans }
     process.onEvent = (event) => checker.onEvent(event, run)
     this.runs.push(run)
+    checker.deletions.observe()
     checker.keys.onRunStart(run)
     log.add(`run ${process.pid}: lockstep ${describeCommand(line, log)}`)
     return run
@@ -158,6 +170,12 @@ export class Scenario {
     this.checker.manualPasswords.push(password)
     return password
   }
+}
+
+/** Chooses whether a seed deletes keys, as half of those with CloudHSM CLI do. */
+function planDeletions(seed: number, { utility }: Layout): DeletionPlan {
+  const random = new Random(`deletions of ${seed}`)
+  return { isPlanned: utility !== 'cmu' && random.chance(0.5), random, retired: new Set() }
 }
 
 function formatResult(result: Claims | Error): string {

@@ -3,8 +3,9 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { projectPath } from '../harness/project.js'
 import { TEST_ALL } from '../harness/test-all.js'
-import { US } from '../world/layout.js'
-import { rotatedWorld } from '../world/world.js'
+import type { PlacedHsm } from '../world/hsms.js'
+import { EU, KEY_MEMORY, STATE, US } from '../world/layout.js'
+import { MAX_READ_LAG_MS, rotatedWorld } from '../world/world.js'
 import { playScenario } from './play.js'
 import { Scenario } from './scenario.js'
 import { playUsersScenario } from './users.js'
@@ -46,6 +47,38 @@ test.each([
   expect(scenario.checker.violation?.promise).toBe('of the plan')
 })
 
+test('the checker notices that a deleted key is copied back', async () => {
+  const scenario = await scenarioWithRememberedKey()
+  const { world } = scenario
+  world.hsms.deleteKey('leaked', EU)
+  scenario.checker.deletions.observe()
+  // lockstep then knows of no earlier listing, and takes the key for a new one.
+  const memory = { ...JSON.parse(world.cloud.read(EU, STATE, KEY_MEMORY) ?? ''), listings: [] }
+  overwriteMemory(scenario, memory)
+  await runSync(scenario)
+  expect(scenario.checker.violation?.promise).toBe(11)
+})
+
+test('the checker notices that a key is held back which nobody has deleted', async () => {
+  const scenario = await scenarioWithRememberedKey()
+  const { world } = scenario
+  const backup = new Map(world.hsms.in(EU)[0]?.hsm.keys)
+  world.hsms.makeKey(US, 'new')
+  await runSync(scenario)
+  // lockstep then can't see that the cluster has only new HSMs, which come from a backup.
+  const [{ clusterId }] = world.hsms.in(EU) as [PlacedHsm]
+  const former = world.hsms.in(clusterId)
+  const added = world.hsms.add(clusterId)
+  added.hsm.replaceUsers(former[0]?.hsm.users ?? [])
+  added.hsm.keys = backup
+  for (const { hsmId } of former) world.hsms.remove(hsmId)
+  const memory = JSON.parse(world.cloud.read(EU, STATE, KEY_MEMORY) ?? '')
+  for (const listing of memory.listings) listing.hsms.push(added.hsmId)
+  overwriteMemory(scenario, memory)
+  await runSync(scenario)
+  expect(scenario.checker.violation?.promise).toBe(12)
+})
+
 test('a seed gives the same scenario each time', async () => {
   for (const seed of TEST_ALL ? [1, 2, 3, 23] : [1])
     expect(await playScenario(seed)).toEqual(await playScenario(seed))
@@ -66,3 +99,22 @@ test('the README has a row for each exception that the checker makes, and for no
   const named = code.join().match(/(?<=Exception ")[\w-]+(?=": )/g)
   expect(new Set(readme.match(/(?<=^\| `)[\w-]+/gm))).toEqual(new Set(named))
 })
+
+/** Returns a scenario with CloudHSM CLI, in which every Region remembers the key `leaked`. */
+async function scenarioWithRememberedKey(): Promise<Scenario> {
+  const scenario = new Scenario(42)
+  await scenario.start({ command: 'rotate', skip: [] }).process.stopped()
+  scenario.world.hsms.makeKey(US, 'leaked')
+  await runSync(scenario)
+  return scenario
+}
+
+async function runSync(scenario: Scenario): Promise<void> {
+  await scenario.world.time.pass(MAX_READ_LAG_MS + 1)
+  await scenario.start({ command: 'sync', skip: [] }).process.stopped()
+}
+
+function overwriteMemory({ world }: Scenario, memory: object): void {
+  const version = { SecretString: JSON.stringify(memory), VersionStages: [KEY_MEMORY] }
+  world.cloud.send(EU, 'PutSecretValue', { SecretId: STATE, ...version })
+}

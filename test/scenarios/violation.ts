@@ -11,6 +11,8 @@ export interface Violation {
     | 8
     | 9
     | 10
+    | 11
+    | 12
     | 'of the schedule'
     | 'of the command'
     | 'of the plan'
