@@ -112,7 +112,7 @@ export async function compareInScope(
     dryRun,
   })
   const isRestored = (key: TokenKey): boolean =>
-    restore.includes(RESTORE_ALL) || isNamed(key, restore)
+    (restore.includes(RESTORE_ALL) || isNamed(key, restore)) && !isNamed(key, except)
   const gaps = compareKeys(settings, listings, historyFinder(listings, remembered, isRestored)).map(
     (gap) =>
       gap.kind === 'missing' && isNamed(gap.key, except)

@@ -1,7 +1,6 @@
 // The advice after a failback that has run, whether it has ended the outage or has paused.
 
 import { LockstepError, type Message } from '../../core/errors/errors.js'
-import type { RestoreFlags } from '../../family/keys/deleted-keys.js'
 import { isAboutKeys } from '../../family/results/findings.js'
 import {
   type Advice,
@@ -36,11 +35,11 @@ export class UnsyncedKeysError extends LockstepError {
 
 /** The error that pauses a failback because someone has deleted every key of a returning user. */
 export class WipedUserError extends LockstepError {
-  /** @param flags the flags with which a failback gets those keys back */
+  /** @param restore the values of `--restore` with which a failback gets those keys back */
   constructor(
     message: Message,
     remedy: string,
-    readonly flags: RestoreFlags,
+    readonly restore: readonly string[],
   ) {
     super('KEYS_MISSING', message, remedy)
   }
@@ -93,13 +92,16 @@ function adviceForKeys(
     }
   }
   if (error instanceof WipedUserError) {
-    const restore = [...(action.restore ?? []), ...error.flags.restore]
-    const except = [...(action.except ?? []), ...error.flags.except]
-    const restoring = { ...action, restore, except, onlyThisFamily: true }
+    const restore = [...(action.restore ?? []), ...error.restore]
+    const restoring = { ...action, restore, onlyThisFamily: true }
     return { ...again, alternative: { action: restoring, reason: 'if-keys-deleted-by-mistake' } }
   }
+  // Without its exceptions, `--restore all` would bring back more than the person has asked for.
   if (action.except && error?.code === 'USAGE')
-    return { action: { ...action, except: undefined }, reason: 'excepted-key-unknown' }
+    return {
+      action: { ...action, except: undefined, restore: undefined },
+      reason: 'excepted-key-unknown',
+    }
   return null
 }
 

@@ -68,6 +68,7 @@ export class FailbackRejoin implements RejoinHandler {
   readonly syncs: KeySyncResult[] = []
   /** The values of `--except` that have named a key of this family in the last comparison. */
   knownExcept: readonly string[] = []
+  #hasCheckedRestore = false
 
   constructor(
     private readonly outage: Outage,
@@ -113,7 +114,6 @@ export class FailbackRejoin implements RejoinHandler {
         `no login has shown that ${unverified.region.name} works`,
       )
     const plan = await this.#planKeySync(run)
-    if (plan) this.#warnOfUnknownRestores(plan)
     const { findings = [], error } = plan ? await this.#copyKeysOrThrow(plan, plan.to) : {}
     if (error) throw error
     const coldFindings = this.#findingsForColdRegions(remaining)
@@ -198,13 +198,15 @@ export class FailbackRejoin implements RejoinHandler {
     )
     if (!all && plan.missing.length > 0) requireExceptedExist([plan], except)
     this.knownExcept = knownExceptValues(plan)
+    this.#warnOfUnknownRestores(plan)
     requireNotWiped(plan, this.returning)
     return plan
   }
 
-  /** Warns of `--restore` values that name no key, unless they may be meant for another family. */
+  /** Warns once of `--restore` values that name no key, unless they may be meant for another family. */
   #warnOfUnknownRestores(plan: KeySyncPlan): void {
-    if (this.request.all) return
+    if (this.request.all || this.#hasCheckedRestore) return
+    this.#hasCheckedRestore = true
     for (const message of describeUnknownRestores([plan], plan.restore))
       plan.family.io.report({ type: 'warning', message })
   }

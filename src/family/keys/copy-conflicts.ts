@@ -6,7 +6,7 @@
 import { groupBy } from '../../core/collections.js'
 import type { RegionName } from '../../core/ids.js'
 import type { TokenKey } from '../../hsm/api/hsm-client.js'
-import { subtractKeys } from './keys.js'
+import { pairFinder, subtractKeys } from './keys.js'
 
 /** The keys of a cluster, as they matter for a copy. */
 interface KeysInPlace {
@@ -48,8 +48,8 @@ export function conflictFinder({
   const findDeletedBlocker = blockerFinder(destination.visibleKeys.filter(isDeleted), source)
   const isOfBlockedPair = pairFinder(keys.filter(blockerFinder(destination.familyKeys, source)))
   // A deleted key isn't copied, so its successor may have its label.
-  const leftOut = new Set(keys.filter(isDeleted))
-  const isThereAfterward = (key: TokenKey): boolean => !leftOut.has(key)
+  const present = new Set(destination.visibleKeys.map(({ identity }) => identity))
+  const isThereAfterward = (key: TokenKey): boolean => present.has(key.identity) || !isDeleted(key)
   const hasTwin = twinFinder(source.visibleKeys.filter(isThereAfterward))
   const isOfRepeatingPair = pairFinder(
     keys.filter(twinFinder(source.familyKeys.filter(isThereAfterward))),
@@ -100,14 +100,6 @@ function blockerFinder(
 function twinFinder(keys: readonly TokenKey[]): (key: TokenKey) => boolean {
   const byName = groupBy(keys, classAndLabelOf)
   return (key) => key.label !== '' && (byName.get(classAndLabelOf(key))?.length ?? 0) > 1
-}
-
-/** Returns a function that tells whether a key belongs to the same pair as one of these keys. */
-function pairFinder(keys: readonly TokenKey[]): (key: TokenKey) => boolean {
-  const isHalf = ({ keyClass, checkValue }: TokenKey): boolean =>
-    keyClass !== 'secret-key' && checkValue !== null
-  const checkValues = new Set(keys.filter(isHalf).map(({ checkValue }) => checkValue))
-  return (key) => isHalf(key) && checkValues.has(key.checkValue)
 }
 
 function classAndLabelOf({ keyClass, label }: TokenKey): string {

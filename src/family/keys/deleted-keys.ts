@@ -24,14 +24,8 @@ export const RESTORE_INSTRUCTION = 'If they were deleted by mistake, get them ba
 const FINISH_DELETING_INSTRUCTION =
   'If those keys are meant to be gone, delete them in every Region, with "key delete" in CloudHSM CLI: see "Retire a key" in docs/keys.md.'
 
-/** The largest number of keys that a finding names in `--restore`, if `all` would be shorter. */
+/** The largest number of keys that a finding names in `--restore`, if `all` would do. */
 const MAX_RESTORED = 10
-
-/** The values of `--restore` and `--except` with which a step gets some keys back. */
-export interface RestoreFlags {
-  readonly restore: readonly string[]
-  readonly except: readonly string[]
-}
 
 /** A command's comparison of keys. */
 interface Comparison {
@@ -65,16 +59,15 @@ export function reportDeletedKeys(
     const holders = holdersOf(gap)
     const keys = group.map(({ key }) => key)
     const message = new Message(
-      `${formatList(holders)} still ${holders.length > 1 ? 'have' : 'has'} ${pluralize(keys.length, 'key')} that someone has deleted in ${gap.deletedIn}`,
+      `${formatList(holders)} still ${holders.length > 1 ? 'have' : 'has'} ${pluralize(keys.length, 'key')} that someone has deleted in ${formatList(gap.deletedIn)}`,
       keysDetail(keys),
       // A more urgent step, as in an outage, takes the remedy's place on the screen.
       'lockstep copies a deleted key only if --restore names it.',
     )
-    const flags = {
-      from: gap.from.region,
-      ...restoreFlagsFor(keys, gaps, MAX_RESTORED),
-      skip: skip.flagValues,
-    }
+    const restore = restoreValuesFor(keys, gaps, MAX_RESTORED)
+    // In a Region that this command hasn't compared, `all` could mean other keys too.
+    const to = restore.includes(RESTORE_ALL) ? [...new Set(deleted.map(({ to }) => to.region))] : []
+    const flags = { from: gap.from.region, to, restore, skip: skip.flagValues }
     findingsOf(gap.to.region)?.add('error', 'KEYS_DELETED', message, {
       instruction: FINISH_DELETING_INSTRUCTION,
       alternative: {
@@ -86,24 +79,19 @@ export function reportDeletedKeys(
 }
 
 /**
- * Returns the flags that restore these keys, and no other of the gaps. They have references, because a
- * label may be empty, or also be that of a key which is meant to be gone.
- * @param maxNamed how many keys to name, even if `all` with its exceptions would be shorter
+ * Returns the values of `--restore` that bring back these keys, and no other of the gaps. They are
+ * references, because a label may be empty, or also be that of a key which is meant to be gone.
+ * @param maxNamed how many keys to name, even if `all` would mean the same
  */
-export function restoreFlagsFor(
+export function restoreValuesFor(
   keys: readonly TokenKey[],
   gaps: readonly KeyGap[],
   maxNamed = 0,
-): RestoreFlags {
-  const wanted = new Set(keys.map(({ reference }) => reference))
+): string[] {
   const hashes = new Set(keys.map(keyHashOf))
-  const others = gaps
+  const areAll = gaps
     .filter((gap) => gap.kind === 'missing')
-    .filter(
-      ({ key, history }) =>
-        (history === 'deleted' || history === 'unproven') && !hashes.has(keyHashOf(key)),
-    )
-  const except = new Set(others.map(({ key }) => key.reference))
-  if (wanted.size <= Math.max(maxNamed, except.size)) return { restore: [...wanted], except: [] }
-  return { restore: [RESTORE_ALL], except: [...except] }
+    .filter(({ history }) => history === 'deleted' || history === 'unproven')
+    .every(({ key }) => hashes.has(keyHashOf(key)))
+  return areAll && keys.length > maxNamed ? [RESTORE_ALL] : keys.map(({ reference }) => reference)
 }

@@ -36,11 +36,13 @@ export function historyFinder(
 
   return (key, from) => {
     const hash = keyHashOf(key)
-    const deletedIn = remembered.deleted.get(hash)
-    if (deletedIn !== undefined && !wasRenamed(key, deletedIn))
-      return isRestored(key) ? { history: 'restored' } : { history: 'deleted', deletedIn }
-    const history = findDoubt(hash, from)
-    return { history: history === 'unproven' && isRestored(key) ? 'restored' : history }
+    const deletedIn =
+      remembered.deleted.get(hash)?.filter((region) => !wasRenamed(key, region)) ?? []
+    const history = deletedIn.length > 0 ? 'deleted' : findDoubt(hash, from)
+    const isHeldBack = history === 'deleted' || history === 'unproven'
+    return isHeldBack && isRestored(key)
+      ? { history: 'restored', deletedIn: [] }
+      : { history, deletedIn }
   }
 }
 

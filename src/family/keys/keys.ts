@@ -47,6 +47,14 @@ export function isPublicKey({ keyClass }: TokenKey): boolean {
   return keyClass === 'public-key'
 }
 
+/** Returns a function that tells whether a key belongs to the same pair as one of these keys. */
+export function pairFinder(keys: readonly TokenKey[]): (key: TokenKey) => boolean {
+  const isHalf = ({ keyClass, checkValue }: TokenKey): boolean =>
+    keyClass !== 'secret-key' && checkValue !== null
+  const checkValues = new Set(keys.filter(isHalf).map(({ checkValue }) => checkValue))
+  return (key) => isHalf(key) && checkValues.has(key.checkValue)
+}
+
 /** Formats a key for people, such as `"signing" (private-key 0x00000000000e0006)`. */
 export function formatKey({
   label,

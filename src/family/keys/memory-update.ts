@@ -32,11 +32,8 @@ export interface MemoryUpdate {
   readonly hasNewHsm: boolean
 }
 
-/**
- * What becomes of a first listing that has keys which the source lacks. One that is `left-to-check`
- * isn't remembered, so that a scheduled sync doesn't keep the first check from doubting those keys.
- */
-export type FirstListing = 'trusted' | 'unproven' | 'left-to-check'
+/** What becomes of a first listing's keys that the source lacks. */
+export type FirstListing = 'trusted' | 'unproven' | 'provisional'
 
 /** What an update must know of the family, and of its other Regions. */
 interface UpdateContext {
@@ -71,9 +68,7 @@ export function addListings(
   const changes = [...groupBy(regionListings, ({ cluster }) => cluster.clusterId).values()].flatMap(
     (clusterListings) => {
       const visible = listedHashesOf(clusterListings)
-      return clusterListings.flatMap(
-        (each) => compareListing(stored.memory, each, visible, context) ?? [],
-      )
+      return clusterListings.map((each) => compareListing(stored.memory, each, visible, context))
     },
   )
   const unlisted = stored.memory.listings
@@ -116,14 +111,13 @@ export function listedHashesOf(listings: readonly KeyListing[]): Set<string> {
 /**
  * Compares a user's own keys on a cluster with the remembered ones.
  * @param visible the keys that any user sees on any HSM of that cluster, none of which is deleted
- * @returns null if the listing isn't to be remembered
  */
 function compareListing(
   memory: KeyMemory,
   listing: KeyListing,
   visible: ReadonlySet<string>,
   context: UpdateContext,
-): ListingChange | null {
+): ListingChange {
   const { cluster, user } = listing
   const earlier = memory.listings.find(
     (each) => each.cluster === cluster.clusterId && sameName(each.user, user.name),
@@ -142,8 +136,8 @@ function compareListing(
   const lasting = ownKeys.filter((key) => key.isOnEveryHsm || remembered.has(keyHashOf(key)))
   const hashes = [...new Set(lasting.map(keyHashOf))]
 
-  const first = earlier ? null : context.firstListingOf(cluster)
-  if (first === 'left-to-check' && hashes.some((hash) => !context.proven.has(hash))) return null
+  const first = !earlier || earlier.isProvisional ? context.firstListingOf(cluster) : null
+  const isProvisional = first === 'provisional' && hashes.some((hash) => !context.proven.has(hash))
   const doubted =
     first === 'unproven'
       ? new Set(hashes)
@@ -152,7 +146,7 @@ function compareListing(
   const unproven = hashes.filter((hash) => doubted.has(hash))
   return {
     earlier,
-    latest: { cluster: cluster.clusterId, user: user.name, hsms, keys, unproven },
+    latest: { cluster: cluster.clusterId, user: user.name, hsms, keys, unproven, isProvisional },
     hasSameHsm,
     added: hashes.filter((hash) => !remembered.has(hash)),
     deleted: [...remembered].filter((hash) => !visible.has(hash)),

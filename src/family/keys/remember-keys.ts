@@ -2,7 +2,7 @@
 // are both on some clusters and not on others, and keys have no dates. So only an earlier listing
 // can tell them apart. memory-update.ts has the rules for one Region, and this file those for all.
 
-import { distinctBy } from '../../core/collections.js'
+import { distinctBy, groupBy } from '../../core/collections.js'
 import { settleAll } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { FamilyContext } from '../context/family.js'
@@ -28,12 +28,12 @@ interface RememberOptions {
 
 /** What the memories know, with a command's listings added. Each key is a `keyHashOf`. */
 export interface RememberedKeys {
-  /** For each deleted key, a Region in which someone has deleted it. */
-  readonly deleted: ReadonlyMap<string, RegionName>
+  /** For each deleted key, the Regions in which someone has deleted it. */
+  readonly deleted: ReadonlyMap<string, readonly RegionName[]>
   readonly unproven: ReadonlySet<string>
   /** Whether a memory may know of deletions that this run couldn't read. */
   readonly isAnyUnreadable: boolean
-  /** The Regions whose memory had a listing before this one. */
+  /** The Regions whose memory had a listing before this one that isn't provisional. */
   readonly listedBefore: readonly RegionName[]
 }
 
@@ -52,7 +52,7 @@ export async function rememberKeys(
   const [source] = family.settings.members
   const sourceMemory = stored.find(({ state }) => state.region === source.region)
   const listedBefore = stored.flatMap(({ state, memory }) =>
-    memory.listings.length > 0 ? state.region : [],
+    memory.listings.some(({ isProvisional }) => !isProvisional) ? state.region : [],
   )
   // Without the source, a running standby may have the traffic, and its new keys must come home.
   const listsSource = listings.some(({ cluster }) => cluster.role === 'source')
@@ -66,7 +66,7 @@ export async function rememberKeys(
       if (from.includes(region)) return 'trusted'
       if (role === 'cold') return 'unproven'
       if (!listsSource) return 'trusted'
-      return command === 'check' ? 'unproven' : 'left-to-check'
+      return command === 'check' ? 'unproven' : 'provisional'
     },
     doubtsEarlierListing: ({ region }: ClusterSettings): boolean =>
       isSourceAnew && !from.includes(region),
@@ -160,12 +160,13 @@ async function storeUpdates(
 }
 
 /** Returns an update's memory as it would be if its returned keys were still deleted. */
-function beforeReturn({ memory, returned }: MemoryUpdate): KeyMemory {
+function beforeReturn({ stored, memory, returned }: MemoryUpdate): KeyMemory {
   const hashes = new Set(returned)
-  const listings = memory.listings.map((listing) => ({
-    ...listing,
-    keys: listing.keys.filter((hash) => !hashes.has(hash)),
-  }))
+  const listings = memory.listings.map((listing) => {
+    const earlier = stored.memory.listings.filter(({ cluster }) => cluster === listing.cluster)
+    const kept = rememberedHashesOf(earlier)
+    return { ...listing, keys: listing.keys.filter((hash) => kept.has(hash) || !hashes.has(hash)) }
+  })
   return { ...memory, listings, deleted: [...memory.deleted, ...returned] }
 }
 
@@ -175,5 +176,8 @@ function findDeletions(updates: readonly MemoryUpdate[]): RememberedKeys['delete
     ...updates.map(({ region, memory }) => ({ region, keys: memory.deleted })),
     ...updates.flatMap(({ memory }) => memory.deletedElsewhere),
   ].flatMap(({ region, keys }) => keys.map((hash) => [hash, region] as const))
-  return new Map(distinctBy(deletions, ([hash]) => hash))
+  const byKey = [...groupBy(deletions, ([hash]) => hash)]
+  return new Map(
+    byKey.map(([hash, group]) => [hash, [...new Set(group.map(([, region]) => region))]]),
+  )
 }

@@ -35,6 +35,8 @@ const listingSchema = z.strictObject({
   keys: hashesSchema,
   /** The keys of a first listing that the source's Region was never seen with. */
   unproven: hashesSchema,
+  /** Whether the next listing still counts as the first, since no check has doubted these keys yet. */
+  isProvisional: z.boolean(),
 })
 
 /** The schema of a key memory. docs/formats has it as a JSON schema. */

@@ -84,6 +84,29 @@ describe('a failback to a user who has lost every key', () => {
     return world
   }
 
+  /** Fails back, and then again with the step's `--restore`. */
+  async function followAlternative(world: World): Promise<void> {
+    const { flags } = (await failBack(world)).next?.alternative?.command as LockstepCommand
+    expect((await failBack(world, { restore: flags['restore'] as string[] })).isOver).toBe(true)
+  }
+
+  test("offers back every user's keys, even one that a standby has yet to get", async () => {
+    const world = await checkedWorld({ users: [USER, 'other'] })
+    world.hsms.makeKey(US, 'recent')
+    world.hsms.makeKey(US, 'of other', { owner: 'other' })
+    await sync(world, { to: [EU] })
+    const labels = world.hsms.labelsIn(US)
+    for (const label of labels) world.hsms.deleteKey(label, US)
+    await failOver(world)
+    await followAlternative(world)
+    expect(world.hsms.labelsIn(US)).toEqual(labels)
+  })
+
+  test('drops --restore from the step that drops a mistyped --except', async () => {
+    const { next } = await failBack(await wipedWorld(), { restore: ['all'], except: ['laeked'] })
+    expect(commandsIn(next)).toEqual(['lockstep dr failback payments'])
+  })
+
   test('pauses before any copy, however often it is run', async () => {
     const world = await wipedWorld()
     await failBack(world)
@@ -110,11 +133,7 @@ describe('a failback to a user who has lost every key', () => {
     world.hsms.deleteKey('leaked')
     await failOver(world, { start: [AP] })
     for (const label of ['signing', 'pair']) world.hsms.deleteKey(label, US)
-    const { flags } = (await failBack(world)).next?.alternative?.command as LockstepCommand
-    await failBack(world, {
-      restore: flags['restore'] as string[],
-      except: flags['except'] as string[],
-    })
+    await followAlternative(world)
     for (const region of [US, EU])
       expect(world.hsms.labelsIn(region)).toEqual(['pair', 'pair', 'signing'])
   })

@@ -117,6 +117,26 @@ describe('a deleted key', () => {
     expect(world.hsms.in(US)[0]?.hsm.keys.has(successor ?? '')).toBe(true)
   })
 
+  test("doesn't keep its successor back if two Regions still have it", async () => {
+    const world = await checkedWorld()
+    world.hsms.deleteKey('leaked', US)
+    world.hsms.makeKey(AP, 'leaked', { seed: 'successor' })
+    const { keys } = await sync(world, { to: [US] })
+    expect(keys.map(({ history, result }) => `${history} ${result}`)).toEqual([
+      'deleted held-back',
+      'new copied',
+    ])
+  })
+
+  test('stays out of a standby that only syncs have listed, and that has a key of its own', async () => {
+    const world = await rotatedWorld({ keys: KEYS, clusters: WARM })
+    world.hsms.makeKey(EU, 'own')
+    await sync(world, { from: [US] })
+    world.hsms.deleteKey('leaked', EU)
+    await sync(world, { from: [US] })
+    expect(world.hsms.labelsIn(EU)).toEqual(['own', 'signing'])
+  })
+
   test('is named as what keeps its successor from a cluster', async () => {
     const world = await checkedWorld({ clusters: WARM })
     world.hsms.deleteKey('leaked', US)
@@ -209,6 +229,15 @@ describe('a deletion', () => {
     world.hsms.makeKey(A, 'imported')
     expect((await sync(world)).outcome).toBe('done')
     expect(world.hsms.labelsIn(C)).toContain('imported')
+  })
+
+  test('holds if a restored key is deleted again before a skipped Region has heard of it', async () => {
+    const world = await checkedWorld({ clusters: TWO_IN_US })
+    world.hsms.deleteKey('leaked', A)
+    await sync(world, { restore: ['leaked'], skip: skipping(EU) })
+    world.hsms.deleteKey('leaked', A)
+    await sync(world)
+    expect(world.hsms.labelsIn(A)).toEqual(['signing'])
   })
 
   test('ends when its Region leaves the family', async () => {
@@ -363,9 +392,19 @@ describe('the finding about a deleted key', () => {
     const { findings } = await world.run(checkFamily)
     const finding = findings.find(({ message }) => message.headline.includes('11 keys'))
     const { flags } = finding?.remedy?.alternative?.command as LockstepCommand
-    expect(flags['restore']).toEqual(['all'])
-    await sync(world, { restore: ['all'], except: flags['except'] as string[] })
+    await sync(world, { restore: flags['restore'] as string[] })
     expect(world.hsms.labelsIn(US)).toEqual([...labels, 'signing'].sort())
+  })
+
+  test('about many keys and no others restores all, but only in the compared Regions', async () => {
+    const world = await checkedWorld()
+    const labels = Array.from({ length: 11 }, (_, index) => `data-${index}`)
+    for (const label of labels) world.hsms.makeKey(US, label)
+    await sync(world)
+    for (const label of labels) world.hsms.deleteKey(label, US)
+    expect(commandsIn((await sync(world, { from: [EU], to: [US] })).next)).toEqual([
+      `lockstep keys sync payments --from ${EU} --to ${US} --restore all`,
+    ])
   })
 
   test('follows the plan of a sync, and names every cluster that still has the key', async () => {
@@ -390,6 +429,14 @@ describe('--restore', () => {
     expect(world.hsms.labelsIn(US)).toEqual(['signing'])
     expect(keyPlanHeadline(plans)).toContain('including 1 deleted key')
     expect(warningsOf(world)).toEqual([])
+  })
+
+  test('leaves a key of --except deleted', async () => {
+    const world = await checkedWorld({ clusters: WARM })
+    for (const label of BOTH) world.hsms.deleteKey(label, US)
+    const { findings } = await sync(world, { restore: ['all'], except: ['leaked'] })
+    expect(findings.map(({ code }) => code)).toEqual(['KEYS_DELETED'])
+    expect(world.hsms.labelsIn(US)).toEqual(['signing'])
   })
 
   test('stays in the step of a sync that lacks --from', async () => {

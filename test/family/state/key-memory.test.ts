@@ -209,7 +209,16 @@ describe('if room runs out', () => {
   function store(present: number, deleted: number, elsewhere = 0): KeyMemory | string {
     const text = formatKeyMemory({
       ...EMPTY_KEY_MEMORY,
-      listings: [{ cluster: A, user: USER, hsms: [], keys: hashes('k', present), unproven: [] }],
+      listings: [
+        {
+          cluster: A,
+          user: USER,
+          hsms: [],
+          keys: hashes('k', present),
+          unproven: [],
+          isProvisional: false,
+        },
+      ],
       deleted: hashes('d', deleted),
       deletedElsewhere: [{ region: EU, keys: hashes('k', elsewhere) }],
     })
