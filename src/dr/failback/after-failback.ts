@@ -1,6 +1,7 @@
 // The advice after a failback that has run, whether it has ended the outage or has paused.
 
 import { LockstepError, type Message } from '../../core/errors/errors.js'
+import { RESTORE_ALL } from '../../family/keys/deleted-keys.js'
 import { isAboutKeys } from '../../family/results/findings.js'
 import {
   type Advice,
@@ -99,7 +100,11 @@ function adviceForKeys(
   // Without its exceptions, `--restore all` would bring back more than the person has asked for.
   if (action.except && error?.code === 'USAGE')
     return {
-      action: { ...action, except: undefined, restore: undefined },
+      action: {
+        ...action,
+        except: undefined,
+        restore: action.restore?.filter((value) => value !== RESTORE_ALL),
+      },
       reason: 'excepted-key-unknown',
     }
   return null

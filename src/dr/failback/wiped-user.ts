@@ -19,10 +19,12 @@ import { WipedUserError } from './after-failback.js'
  * why they were failed over. Call it before any copy, which would hide that from the next failback.
  */
 export function requireNotWiped(plan: KeySyncPlan, returning: readonly RegionName[]): void {
-  const wiped = plan.listings
+  const keyless = plan.listings
     .filter(({ isInactive, cluster }) => !isInactive && returning.includes(cluster.region))
     .filter(({ keys }) => keys.every(isPublicKey))
-    .map((listing) => ({ ...listing, lost: findLostKeys(plan, listing, returning) }))
+  const keylessRegions = keyless.map(({ cluster }) => cluster.region)
+  const wiped = keyless
+    .map((listing) => ({ ...listing, lost: findLostKeys(plan, listing, keylessRegions) }))
     .filter(({ lost }) => lost.length > 0)
   if (wiped.length === 0) return
   const users = wiped.map(({ user, cluster }) => `${user.name} on ${formatCluster(cluster)}`)
@@ -46,19 +48,20 @@ export function requireNotWiped(plan: KeySyncPlan, returning: readonly RegionNam
 function findLostKeys(
   { missing, except }: KeySyncPlan,
   { user, cluster }: KeyListing,
-  returning: readonly RegionName[],
+  keylessRegions: readonly RegionName[],
 ): MissingKey[] {
   const lacking = missing.filter(({ key, to }) => to === cluster && !isNamed(key, except))
-  const needed = lacking.filter(
-    ({ key }) => !isPublicKey(key) && userNamesOf(key).some((name) => sameName(name, user.name)),
+  const own = lacking.filter(({ key }) =>
+    userNamesOf(key).some((name) => sameName(name, user.name)),
   )
-  if (needed.some(({ history }) => history === 'restored')) return []
-  const deleted = needed.filter(isDeleted)
-  // A key that a remaining Region has deleted too was probably retired, unless all of them were.
+  const histories = own.filter(({ key }) => !isPublicKey(key)).map(({ history }) => history)
+  if (!histories.includes('deleted') || histories.includes('restored')) return []
+  const deleted = own.filter(isDeleted)
+  // A key that a Region with keys has deleted too was probably retired, unless all of them were.
   const unretired = deleted.filter(({ deletedIn }) =>
-    deletedIn.every((name) => returning.includes(name)),
+    deletedIn.every((name) => keylessRegions.includes(name)),
   )
-  const lost = new Set(unretired.length > 0 ? unretired : deleted)
+  const lost = new Set(unretired.every(({ key }) => isPublicKey(key)) ? deleted : unretired)
   const isOfLostPair = pairFinder([...lost].map(({ key }) => key))
   return lacking.filter((gap) => lost.has(gap) || (isDeleted(gap) && isOfLostPair(gap.key)))
 }

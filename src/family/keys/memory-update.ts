@@ -28,7 +28,7 @@ export interface MemoryUpdate {
    * Region. A key that has come back with a backup ends only this Region's.
    */
   readonly returned: readonly string[]
-  /** Whether a cluster has an HSM that the stored memory lacks. */
+  /** Whether a cluster has an HSM that the stored memory lacks, or has only in a provisional listing. */
   readonly hasNewHsm: boolean
 }
 
@@ -97,8 +97,9 @@ export function addListings(
     memory: { ...stored.memory, listings, deleted: [...deleted] },
     common,
     returned: [...new Set(returned)],
-    hasNewHsm: changes.some(({ earlier, latest }) =>
-      latest.hsms.some((hsmId) => !earlier?.hsms.includes(hsmId)),
+    hasNewHsm: changes.some(
+      ({ earlier, latest }) =>
+        earlier?.isProvisional || latest.hsms.some((hsmId) => !earlier?.hsms.includes(hsmId)),
     ),
   }
 }

@@ -33,7 +33,7 @@ export interface RememberedKeys {
   readonly unproven: ReadonlySet<string>
   /** Whether a memory may know of deletions that this run couldn't read. */
   readonly isAnyUnreadable: boolean
-  /** The Regions whose memory had a listing before this one that isn't provisional. */
+  /** The Regions whose memory had listings before this one, none of them provisional. */
   readonly listedBefore: readonly RegionName[]
 }
 
@@ -52,7 +52,9 @@ export async function rememberKeys(
   const [source] = family.settings.members
   const sourceMemory = stored.find(({ state }) => state.region === source.region)
   const listedBefore = stored.flatMap(({ state, memory }) =>
-    memory.listings.some(({ isProvisional }) => !isProvisional) ? state.region : [],
+    memory.listings.length > 0 && !memory.listings.some(({ isProvisional }) => isProvisional)
+      ? state.region
+      : [],
   )
   // Without the source, a running standby may have the traffic, and its new keys must come home.
   const listsSource = listings.some(({ cluster }) => cluster.role === 'source')

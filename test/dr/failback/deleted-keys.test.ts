@@ -102,9 +102,21 @@ describe('a failback to a user who has lost every key', () => {
     expect(world.hsms.labelsIn(US)).toEqual(labels)
   })
 
-  test('drops --restore from the step that drops a mistyped --except', async () => {
-    const { next } = await failBack(await wipedWorld(), { restore: ['all'], except: ['laeked'] })
-    expect(commandsIn(next)).toEqual(['lockstep dr failback payments'])
+  test('offers back no key that another returning Region has retired', async () => {
+    const world = await checkedWorld({ clusters: [...WARM, { region: AP, hsms: 0 }] })
+    world.hsms.deleteKey('leaked')
+    world.hsms.deleteKey('signing', US)
+    await failOver(world, { lost: [US, EU], start: [AP] })
+    await followAlternative(world)
+    expect(world.hsms.labelsIn(US)).toEqual(['signing'])
+  })
+
+  test('drops only "all" of --restore from the step that drops a mistyped --except', async () => {
+    const { next } = await failBack(await wipedWorld(), {
+      restore: ['all', 'signing'],
+      except: ['laeked'],
+    })
+    expect(commandsIn(next)).toEqual(['lockstep dr failback payments --restore signing'])
   })
 
   test('pauses before any copy, however often it is run', async () => {

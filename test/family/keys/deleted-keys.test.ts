@@ -6,7 +6,7 @@ import type { LockstepCommand } from '../../../src/core/steps/command.js'
 import type { KeySyncResult } from '../../../src/key-sync/sync-result.js'
 import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
-import { A, AP, B, C, EU, INACTIVE, KEY_MEMORY, US, USER } from '../../world/layout.js'
+import { A, AP, B, C, EU, INACTIVE, KEY_MEMORY, type Layout, US, USER } from '../../world/layout.js'
 import { rotatedWorld, type World } from '../../world/world.js'
 import {
   BOTH,
@@ -454,8 +454,8 @@ describe('--restore', () => {
 })
 
 describe('a key that the source lacks', () => {
-  async function lackingAtFirst(): Promise<World> {
-    const world = await rotatedWorld({ keys: KEYS, clusters: WARM })
+  async function lackingAtFirst(layout?: Layout): Promise<World> {
+    const world = await rotatedWorld({ keys: KEYS, clusters: WARM, ...layout })
     world.hsms.deleteKey('leaked', US)
     return world
   }
@@ -477,9 +477,13 @@ describe('a key that the source lacks', () => {
     expect(world.hsms.labelsIn(US)).toEqual(BOTH)
   })
 
-  test('at the first check needs a person although a scheduled sync has come before', async () => {
-    const world = await lackingAtFirst()
-    await sync(world, { from: [US] })
+  test('at the first check needs a person although scheduled syncs have come before', async () => {
+    const world = await lackingAtFirst({ users: [USER, 'other'] })
+    for (const label of ['first', 'second']) {
+      world.hsms.makeKey(US, label)
+      await sync(world, { from: [US] })
+      world.hsms.deleteKey(label)
+    }
     expect(textOf(renderKeyPlan(await plansOf(world, { dryRun: true })))).toContain(
       'deleted on the source',
     )
