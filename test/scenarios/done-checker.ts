@@ -93,7 +93,7 @@ async function findProblems(world: World, regions: readonly string[]): Promise<s
  * Exception "hidden-refusal": the run's logins have succeeded, and only the check's listing of users
  * shows that this HSM has locked or lacks the user.
  */
-function hidesRefusal(world: World, region: string): boolean {
+export function hidesRefusal(world: World, region: string): boolean {
   const { hsms } = world
   if (hsms.fleet.switches.cliLoginRefusedByOne !== 'success') return false
   return hsms.in(region).some(({ hsmId, clusterId }) =>

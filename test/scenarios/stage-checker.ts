@@ -10,6 +10,7 @@ import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import { MAX_READ_LAG_MS } from '../world/world.js'
 import type { StartedCommand } from './commands.js'
+import { hidesRefusal } from './done-checker.js'
 import type { FailoverChecker } from './failover-checker.js'
 
 const ONLY_STAGE = 'the only one'
@@ -37,6 +38,8 @@ export class StageChecker {
   readonly #beforeLease = new Map<string, State | undefined>()
   /** Whether another tool had changed a Region's secret when its lease was last taken. */
   readonly #wasOverwritten = new Map<string, boolean>()
+  /** Whether the logins hid one HSM's refusal when a Region's lease was last taken. */
+  readonly #hadHiddenRefusal = new Map<string, boolean>()
   /** Whether a Region had published no password when its lease was last taken. */
   readonly #hadPublishedNothing = new Map<string, boolean>()
   /** Whether an edit had left a user without a published password when the lease was last taken. */
@@ -136,6 +139,7 @@ export class StageChecker {
     const recorded = this.world.credentialsOf(region, before?.lastPublished)
     const published = this.world.published(region)
     this.#wasOverwritten.set(region, !includesCredentials(recorded, published))
+    this.#hadHiddenRefusal.set(region, hidesRefusal(this.world, region))
     this.#hadPublishedNothing.set(region, published.length === 0)
     const isComplete = hasAllCredentials(this.world.settings, published)
     this.#hadUnpublishedEdit.set(region, this.#wasEdited && !isComplete)
@@ -221,6 +225,8 @@ export class StageChecker {
     const before = this.#beforeLease.get(region)
     const hsms = this.world.hsms.in(region)
     if (!before || before.changing?.stopped || this.facts.isExcused(region)) return false
+    // Exception "hidden-refusal": the failback's listing of users shows what the logins have hidden.
+    if (this.#hadHiddenRefusal.get(region)) return false
     // Without a password, neither a login nor the keys could be tested there.
     if (this.#hadPublishedNothing.get(region) || this.#hadUnpublishedEdit.get(region)) return false
     // Only HSMs are excused, and a cold Region has none.
