@@ -121,8 +121,11 @@ export class KeyChecker {
     const keys = compared.flatMap(([hsm, hsmKeys]) =>
       this.wasExcusedDuring(run, hsm) ? [] : hsmKeys,
     )
-    for (const [hsm] of compared)
-      for (const { reference } of keys) this.#requireKey(12, run, hsm, reference, alternate)
+    for (const [hsm] of compared) {
+      // Exception "empty-secret": a sync shares keys only with a user whom the secret names.
+      const isUsable = alternate && !(sync && this.#publishedNames(hsm.region).length === 0)
+      for (const { reference } of keys) this.#requireKey(12, run, hsm, reference, isUsable)
+    }
   }
 
   #requireCopied(run: StartedCommand, { keys }: KeySyncResult): void {

@@ -11,7 +11,13 @@ import type { Claims, CommandLine } from './commands.js'
 import { decideOnDeletedKeys } from './deletions.js'
 import { hiddenRefusals, hsmsWithHiddenRefusal } from './hidden-refusals.js'
 import { actAsKeyOwner, giveUsersOneId } from './key-owners.js'
-import { currentCredentials, hasFailedToShare, isRefusalHidden, runOnce } from './recovery.js'
+import {
+  currentCredentials,
+  hasFailedToShare,
+  isRefusalHidden,
+  mayHaveOutdatedRefusal,
+  runOnce,
+} from './recovery.js'
 import type { Scenario } from './scenario.js'
 
 /**
@@ -213,7 +219,7 @@ function toCommandLine(
     restore: [base.restore, valuesOf('restore')].flatMap((names) => names ?? []),
     noKeys: base.noKeys || flags['no-keys'] === true,
     start: base.start ?? valuesOf<RegionName>('start'),
-    retry: flags['retry'] === true || wasStranded,
+    retry: flags['retry'] === true || wasStranded || mayHaveOutdatedRefusal(scenario),
     takeOver: base.takeOver || flags['take-over'] === true,
     restart: base.restart || flags['restart'] === true,
     adminLogin: base.adminLogin || flags['admin-login'] === true,

@@ -69,6 +69,7 @@ async function failBack(scenario: Scenario): Promise<void> {
     await runWithRemedies(scenario, { ...line, command: 'rollback' })
     await runWithRemedies(scenario, line)
   }
+  if (mayHaveOutdatedRefusal(scenario)) await runWithRemedies(scenario, { ...line, retry: true })
   // This promise is about passwords. Whether the steps get past every key is promise 10.
   if (lastErrorCode(scenario) === 'KEYS_MISSING')
     await runWithRemedies(scenario, { ...line, noKeys: true })
@@ -88,6 +89,21 @@ async function finishRenaming(scenario: Scenario): Promise<void> {
   }
   const rotation = await runWithRemedies(scenario, { command: 'rotate', skip: [] })
   if (!rotation?.repaired.length) checker.fail(4, "a renamed secret's rotation doesn't succeed")
+}
+
+/**
+ * Tells whether the last run is a failover or a failback that may have failed only because of a
+ * recorded refusal.
+ * Exception "outdated-refusal": a person adds --retry, which no error names.
+ */
+export function mayHaveOutdatedRefusal(scenario: Scenario): boolean {
+  const command = scenario.runs.at(-1)?.command
+  const code = lastErrorCode(scenario)
+  return (
+    scenario.world.settings.alternate &&
+    (command === 'failover' || command === 'failback') &&
+    (code === 'WRITE_FAILED' || code === 'USER_LOGGED_IN')
+  )
 }
 
 function lastErrorCode({ runs }: Scenario): string | undefined {
