@@ -8,10 +8,10 @@ import {
   COLD,
   check,
   checkedWorld,
-  failBack,
-  failOver,
   KEYS,
   replaceHsms,
+  runFailback,
+  runFailover,
   sync,
   WARM,
   warningsOf,
@@ -30,9 +30,9 @@ test.each(
 )("a failback from a %s standby brings the outage's key home, and no deleted one", async (_, clusters, start) => {
   const world = await checkedWorld({ clusters })
   world.hsms.deleteKey('leaked', US)
-  await failOver(world, { start })
+  await runFailover(world, { start })
   world.hsms.makeKey(EU, 'new')
-  const result = await failBack(world)
+  const result = await runFailback(world)
   expect(result).toMatchObject({ outcome: 'partial', isOver: true })
   expect(world.hsms.labelsIn(US)).toEqual(['new', 'signing'])
   if (clusters === WARM)
@@ -42,17 +42,17 @@ test.each(
 test("a failback starts the returning Region's applications without a deleted key", async () => {
   const world = await checkedWorld({ clusters: WARM, hooks: true })
   world.hsms.deleteKey('leaked', US)
-  await failOver(world)
+  await runFailover(world)
   world.hsms.lock(USER, US)
-  await failBack(world)
+  await runFailback(world)
   expect(world.applicationsWork(US)).toBe(true)
 })
 
 test("a failback doesn't give a standby its only key back, if that was deleted during the outage", async () => {
   const world = await checkedWorld({ keys: KEYS.slice(0, 1) })
-  await failOver(world)
+  await runFailover(world)
   world.hsms.deleteKey('leaked', EU)
-  expect(await failBack(world)).toMatchObject({ outcome: 'partial', isOver: true })
+  expect(await runFailback(world)).toMatchObject({ outcome: 'partial', isOver: true })
   expect(world.hsms.labelsIn(EU)).toEqual([])
 })
 
@@ -60,16 +60,16 @@ test('--restore recovers a deleted key from the backup of a cold cluster', async
   const world = await checkedWorld({ clusters: COLD })
   world.hsms.deleteKey('signing', US)
   await check(world)
-  await failOver(world, { start: [EU] })
-  expect((await failBack(world, { restore: ['signing'] })).outcome).toBe('done')
+  await runFailover(world, { start: [EU] })
+  expect((await runFailback(world, { restore: ['signing'] })).outcome).toBe('done')
   expect(world.hsms.labelsIn(US)).toEqual(BOTH)
 })
 
 test('a failback warns once if --restore names no key', async () => {
   const world = await checkedWorld({ hooks: true })
-  await failOver(world)
+  await runFailover(world)
   world.hsms.lock(USER, US)
-  await failBack(world, { restore: ['signing', 'singing'] })
+  await runFailback(world, { restore: ['signing', 'singing'] })
   expect(warningsOf(world).filter((text) => text.includes('--restore'))).toEqual([
     expect.stringContaining('"singing" names no key'),
   ])
@@ -79,15 +79,15 @@ describe('a failback to a user who has lost every key', () => {
   async function wipedWorld(): Promise<World> {
     const world = await checkedWorld({ clusters: WARM })
     for (const label of BOTH) world.hsms.deleteKey(label, US)
-    await failOver(world)
+    await runFailover(world)
     world.hsms.makeKey(EU, 'new')
     return world
   }
 
   /** Fails back, and then again with the step's `--restore`. */
   async function followAlternative(world: World): Promise<void> {
-    const { flags } = (await failBack(world)).next?.alternative?.command as LockstepCommand
-    expect((await failBack(world, { restore: flags['restore'] as string[] })).isOver).toBe(true)
+    const { flags } = (await runFailback(world)).next?.alternative?.command as LockstepCommand
+    expect((await runFailback(world, { restore: flags['restore'] as string[] })).isOver).toBe(true)
   }
 
   test("offers back every user's keys, even one that a standby has yet to get", async () => {
@@ -97,7 +97,7 @@ describe('a failback to a user who has lost every key', () => {
     await sync(world, { to: [EU] })
     const labels = world.hsms.labelsIn(US)
     for (const label of labels) world.hsms.deleteKey(label, US)
-    await failOver(world)
+    await runFailover(world)
     await followAlternative(world)
     expect(world.hsms.labelsIn(US)).toEqual(labels)
   })
@@ -106,13 +106,13 @@ describe('a failback to a user who has lost every key', () => {
     const world = await checkedWorld({ clusters: [...WARM, { region: AP, hsms: 0 }] })
     world.hsms.deleteKey('leaked')
     world.hsms.deleteKey('signing', US)
-    await failOver(world, { lost: [US, EU], start: [AP] })
+    await runFailover(world, { lost: [US, EU], start: [AP] })
     await followAlternative(world)
     expect(world.hsms.labelsIn(US)).toEqual(['signing'])
   })
 
   test('drops only "all" of --restore from the step that drops a mistyped --except', async () => {
-    const { next } = await failBack(await wipedWorld(), {
+    const { next } = await runFailback(await wipedWorld(), {
       restore: ['all', 'signing'],
       except: ['laeked'],
     })
@@ -121,8 +121,8 @@ describe('a failback to a user who has lost every key', () => {
 
   test('pauses before any copy, however often it is run', async () => {
     const world = await wipedWorld()
-    await failBack(world)
-    const result = await failBack(world)
+    await runFailback(world)
+    const result = await runFailback(world)
     expect(result).toMatchObject({ outcome: 'paused', isOver: false })
     expect(world.hsms.labelsIn(US)).toEqual([])
     expectScreen('failback-wiped.txt', renderResults([result], failbackView()))
@@ -134,7 +134,7 @@ describe('a failback to a user who has lost every key', () => {
     [{ except: BOTH }, ['new']],
   ])('ends with %j', async (request, labels) => {
     const world = await wipedWorld()
-    expect((await failBack(world, request)).isOver).toBe(true)
+    expect((await runFailback(world, request)).isOver).toBe(true)
     expect(world.hsms.labelsIn(US)).toEqual(labels)
   })
 
@@ -143,7 +143,7 @@ describe('a failback to a user who has lost every key', () => {
     world.hsms.makeKey(US, 'pair', { isPair: true })
     await sync(world, { from: [US] })
     world.hsms.deleteKey('leaked')
-    await failOver(world, { start: [AP] })
+    await runFailover(world, { start: [AP] })
     for (const label of ['signing', 'pair']) world.hsms.deleteKey(label, US)
     await followAlternative(world)
     for (const region of [US, EU])
@@ -165,38 +165,38 @@ describe('a failback with --yes', () => {
     const world = await rotatedWorld({ keys: KEYS, clusters: COLD })
     world.hsms.deleteKey('leaked', US)
     await check(world)
-    await failOver(world, { start: [EU] })
+    await runFailover(world, { start: [EU] })
     world.hsms.makeKey(EU, 'new')
-    expect((await failBack(world)).outcome).toBe('paused')
+    expect((await runFailback(world)).outcome).toBe('paused')
     expect(world.hsms.labelsIn(US)).toEqual(['new', 'signing'])
-    expect((await failBack(world, { except: ['leaked'] })).isOver).toBe(true)
+    expect((await runFailback(world, { except: ['leaked'] })).isOver).toBe(true)
   })
 
   test("gives a source that has started from an older backup the cold cluster's key", async () => {
     const world = await checkedWorld({ clusters: COLD })
-    await failOver(world, { start: [EU] })
+    await runFailover(world, { start: [EU] })
     replaceHsms(world, A, 'all')
     world.hsms.deleteKey('signing', US)
-    expect((await failBack(world)).outcome).toBe('done')
+    expect((await runFailback(world)).outcome).toBe('done')
     expect(world.hsms.labelsIn(US)).toEqual(BOTH)
   })
 
   test('brings a key home that a first check has seen during the outage', async () => {
     const world = await rotatedWorld({ keys: KEYS, clusters: WARM })
-    await failOver(world)
+    await runFailover(world)
     world.hsms.makeKey(EU, 'new')
     await check(world)
-    expect((await failBack(world)).outcome).toBe('done')
+    expect((await runFailback(world)).outcome).toBe('done')
     expect(world.hsms.labelsIn(US)).toContain('new')
   })
 
   test("brings a key home although the cold start couldn't store its listing", async () => {
     const world = await checkedWorld({ clusters: COLD })
     const allow = world.calls.at({ name: 'PutSecretValue', label: KEY_MEMORY }, 'deny', 'always')
-    expect((await failOver(world, { start: [EU] })).outcome).toBe('done')
+    expect((await runFailover(world, { start: [EU] })).outcome).toBe('done')
     allow()
     world.hsms.makeKey(B, 'new')
-    expect((await failBack(world)).outcome).toBe('done')
+    expect((await runFailback(world)).outcome).toBe('done')
     expect(world.hsms.labelsIn(US)).toContain('new')
   })
 })

@@ -13,11 +13,11 @@ import {
   COLD,
   check,
   checkedWorld,
-  failBack,
-  failOver,
   KEYS,
   recreateState,
   replaceHsms,
+  runFailback,
+  runFailover,
   sync,
   WARM,
   warningsOf,
@@ -70,8 +70,8 @@ describe('a deleted key', () => {
 
   test('that only a cold Region has seen go is copied nowhere', async () => {
     const world = await checkedWorld({ clusters: [...WARM, { region: AP, hsms: 0 }] })
-    await failOver(world, { start: [AP] })
-    await failBack(world)
+    await runFailover(world, { start: [AP] })
+    await runFailback(world)
     world.hsms.makeKey(US, 'new')
     await sync(world, { to: [AP] })
     await world.time.pass(86_400_000)
@@ -544,7 +544,7 @@ describe('a key that the source lacks', () => {
     const world = await rotatedWorld({ keys: KEYS })
     world.hsms.makeKey(EU, 'new')
     await check(world)
-    await failOver(world)
+    await runFailover(world)
     await sync(world, { from: [EU] })
     expect(world.hsms.labelsIn(AP)).toContain('new')
   })

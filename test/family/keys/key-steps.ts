@@ -51,7 +51,7 @@ export function sync(
 }
 
 /** Runs `dr failover`, by default from the source's Region. */
-export function failOver(
+export function runFailover(
   world: World,
   request?: Partial<FailoverRequest>,
 ): Promise<FailoverResult> {
@@ -61,7 +61,7 @@ export function failOver(
 }
 
 /** Runs `dr failback --yes`. */
-export function failBack(
+export function runFailback(
   world: World,
   request?: Partial<FailbackRequest>,
 ): Promise<FailbackResult> {

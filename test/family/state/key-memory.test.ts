@@ -12,11 +12,11 @@ import {
   COLD,
   check,
   checkedWorld,
-  failBack,
-  failOver,
   KEYS,
   overwriteMemory,
   replaceHsms,
+  runFailback,
+  runFailover,
   sync,
   WARM,
   warningsOf,
@@ -69,10 +69,10 @@ describe('a key memory', () => {
     for (const region of [US, EU])
       world.hsms.makeKey(region, `new in ${region}`, { owner: INACTIVE })
     await sync(world, { dryRun: true })
-    await failOver(world, { dryRun: true })
+    await runFailover(world, { dryRun: true })
     expect([countWrites(world, US), countWrites(world, EU)]).toEqual([1, 1])
-    await failOver(world)
-    await failBack(world, { dryRun: true })
+    await runFailover(world)
+    await runFailback(world, { dryRun: true })
     expect([countWrites(world, US), countWrites(world, EU)]).toEqual([1, 2])
   })
 
@@ -92,7 +92,7 @@ describe('a key memory', () => {
   test("isn't touched by a rotation, or by a failover that lists no keys", async () => {
     const world = await rotatedWorld({ keys: KEYS })
     await world.change('rotate')
-    await failOver(world)
+    await runFailover(world)
     expect(world.calls.matching({ label: KEY_MEMORY })).toEqual([])
   })
 
@@ -145,7 +145,7 @@ test.each([
       return call.name === name && call.region === EU ? latencyMs : 0
     }
     const startedAt = world.time.now()
-    expect((await failOver(world)).regions.map(({ works }) => works)).toEqual([true, true])
+    expect((await runFailover(world)).regions.map(({ works }) => works)).toEqual([true, true])
     return world.time.now() - startedAt
   }
 
@@ -159,9 +159,9 @@ describe("if a key memory can't be read", () => {
     const world = await rotatedWorld({ keys: KEYS, clusters: COLD })
     world.calls.at({ label: KEY_MEMORY }, 'deny', 'always')
     await check(world)
-    await failOver(world, { start: [EU] })
+    await runFailover(world, { start: [EU] })
     world.hsms.makeKey(B, 'new')
-    expect((await failBack(world)).outcome).toBe('done')
+    expect((await runFailback(world)).outcome).toBe('done')
     expect(world.hsms.labelsIn(US)).toContain('new')
     expect(warningsOf(world)).toEqual(
       [US, EU].map((region) => expect.stringContaining(`which keys were deleted in ${region}`)),
