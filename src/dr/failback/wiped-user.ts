@@ -22,9 +22,8 @@ export function requireNotWiped(plan: KeySyncPlan, returning: readonly RegionNam
   const keyless = plan.listings
     .filter(({ isInactive, cluster }) => !isInactive && returning.includes(cluster.region))
     .filter(({ keys }) => keys.every(isPublicKey))
-  const keylessRegions = keyless.map(({ cluster }) => cluster.region)
   const wiped = keyless
-    .map((listing) => ({ ...listing, lost: findLostKeys(plan, listing, keylessRegions) }))
+    .map((listing) => ({ ...listing, lost: findLostKeys(plan, listing, keyless) }))
     .filter(({ lost }) => lost.length > 0)
   if (wiped.length === 0) return
   const users = wiped.map(({ user, cluster }) => `${user.name} on ${formatCluster(cluster)}`)
@@ -48,7 +47,7 @@ export function requireNotWiped(plan: KeySyncPlan, returning: readonly RegionNam
 function findLostKeys(
   { missing, except }: KeySyncPlan,
   { user, cluster }: KeyListing,
-  keylessRegions: readonly RegionName[],
+  keyless: readonly KeyListing[],
 ): MissingKey[] {
   const lacking = missing.filter(({ key, to }) => to === cluster && !isNamed(key, except))
   const own = lacking.filter(({ key }) =>
@@ -57,11 +56,17 @@ function findLostKeys(
   const histories = own.filter(({ key }) => !isPublicKey(key)).map(({ history }) => history)
   if (!histories.includes('deleted') || histories.includes('restored')) return []
   const deleted = own.filter(isDeleted)
-  // A key that a Region with keys has deleted too was probably retired, unless all of them were.
+  const keylessRegions = keyless
+    .filter((listing) => sameName(listing.user.name, user.name))
+    .map((listing) => listing.cluster.region)
+  // A key that was also deleted where the user has others was probably retired, unless all were.
   const unretired = deleted.filter(({ deletedIn }) =>
     deletedIn.every((name) => keylessRegions.includes(name)),
   )
   const lost = new Set(unretired.every(({ key }) => isPublicKey(key)) ? deleted : unretired)
-  const isOfLostPair = pairFinder([...lost].map(({ key }) => key))
+  // A public key must not bring back a private key that was retired.
+  const isOfLostPair = pairFinder(
+    [...lost].map(({ key }) => key).filter((key) => !isPublicKey(key)),
+  )
   return lacking.filter((gap) => lost.has(gap) || (isDeleted(gap) && isOfLostPair(gap.key)))
 }

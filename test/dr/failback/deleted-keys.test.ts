@@ -103,7 +103,8 @@ describe('a failback to a user who has lost every key', () => {
   })
 
   test('offers back no key that another returning Region has retired', async () => {
-    const world = await checkedWorld({ clusters: [...WARM, { region: AP, hsms: 0 }] })
+    const clusters = [...WARM, { region: AP, hsms: 0 }]
+    const world = await checkedWorld({ users: [USER, 'keyless'], clusters })
     world.hsms.deleteKey('leaked')
     world.hsms.deleteKey('signing', US)
     await runFailover(world, { lost: [US, EU], start: [AP] })
@@ -111,12 +112,34 @@ describe('a failback to a user who has lost every key', () => {
     expect(world.hsms.labelsIn(US)).toEqual(['signing'])
   })
 
-  test('drops only "all" of --restore from the step that drops a mistyped --except', async () => {
-    const { next } = await runFailback(await wipedWorld(), {
-      restore: ['all', 'signing'],
-      except: ['laeked'],
-    })
-    expect(commandsIn(next)).toEqual(['lockstep dr failback payments --restore signing'])
+  test('offers back no private key that was retired without its public key', async () => {
+    const world = await checkedWorld({ clusters: [...WARM, { region: AP, hsms: 1 }] })
+    world.hsms.makeKey(US, 'pair', { isPair: true })
+    await sync(world)
+    const holders = [US, EU].flatMap((region) => world.hsms.in(region))
+    const findPrivateKeys = (): string[] =>
+      holders
+        .flatMap(({ hsm }) => [...hsm.keys.values()])
+        .filter(({ attributes }) => attributes['class'] === 'private-key')
+        .map(({ reference }) => reference)
+    for (const reference of findPrivateKeys())
+      for (const { hsm } of holders) hsm.keys.delete(reference)
+    await check(world)
+    for (const label of [...BOTH, 'pair']) world.hsms.deleteKey(label, US)
+    await runFailover(world)
+    await followAlternative(world)
+    expect(world.hsms.labelsIn(US)).toEqual(expect.arrayContaining([...BOTH]))
+    expect(findPrivateKeys()).toEqual([])
+  })
+
+  test('drops "all" of --restore from the step that drops a mistyped --except', async () => {
+    const world = await wipedWorld()
+    const stepFor = async (restore: string[]): Promise<string[]> =>
+      commandsIn((await runFailback(world, { restore, except: ['laeked'] })).next)
+    expect(await stepFor(['all'])).toEqual(['lockstep dr failback payments'])
+    expect(await stepFor(['all', 'signing'])).toEqual([
+      'lockstep dr failback payments --restore signing',
+    ])
   })
 
   test('pauses before any copy, however often it is run', async () => {
