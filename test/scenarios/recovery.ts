@@ -99,8 +99,14 @@ async function finishRenaming(scenario: Scenario): Promise<void> {
 export function mayHaveOutdatedRefusal(scenario: Scenario): boolean {
   const command = scenario.runs.at(-1)?.command
   const code = lastErrorCode(scenario)
+  const { world } = scenario
+  const hasSpentRetry = world.settings.regions
+    .flatMap((region) => Object.values(world.state(region)?.clusters ?? {}))
+    .flatMap(({ users }) => Object.values(users))
+    .some(({ refused }) => refused.some(({ wasRetried }) => wasRetried))
   return (
-    scenario.world.settings.alternate &&
+    world.settings.alternate &&
+    hasSpentRetry &&
     (command === 'failover' || command === 'failback') &&
     (code === 'WRITE_FAILED' || code === 'USER_LOGGED_IN')
   )
