@@ -123,11 +123,10 @@ function compareListing(
   const earlier = memory.listings.find(
     (each) => each.cluster === cluster.clusterId && sameName(each.user, user.name),
   )
-  const listedHsms: string[] = hsmIdsOf(cluster.targets)
-  const hasSameHsm = earlier?.hsms.some((hsmId) => listedHsms.includes(hsmId)) ?? false
-  // A skipped HSM may be the only remembered one that the next listing finds.
-  const skippedHsms = earlier && hasSameHsm && !cluster.coversAllHsms ? earlier.hsms : []
-  const hsms = [...new Set([...listedHsms, ...skippedHsms])].sort()
+  // A skipped HSM counts too, since it may be the only remembered one.
+  const sameHsms = cluster.allHsmIds.filter((hsmId) => earlier?.hsms.includes(hsmId))
+  const hasSameHsm = sameHsms.length > 0
+  const hsms = [...new Set([...hsmIdsOf(cluster.targets), ...sameHsms])].sort()
 
   const ownKeys = listing.keys.filter((key) => isOwnedBy(key, user))
   // A standby's user without any key may have been created again, and needs them all. But during an

@@ -1,4 +1,5 @@
 import { LockstepError } from '../../core/errors/errors.js'
+import type { HsmId } from '../../core/ids.js'
 import { activeHsms, type Cluster, formatCluster, hsmIdsOf } from '../../core/model/cluster.js'
 import { requireActive } from '../../core/model/cluster-health.js'
 import { Skip } from '../../core/model/skip.js'
@@ -20,6 +21,8 @@ export interface ActiveCluster extends ClusterSettings {
   readonly targets: readonly [Target, ...Target[]]
   /** Whether the targets cover every HSM of the cluster. False if an HSM is skipped or inactive. */
   readonly coversAllHsms: boolean
+  /** Every HSM of the cluster, including those that are skipped or inactive. */
+  readonly allHsmIds: readonly HsmId[]
 }
 
 /** A cluster of the family that has HSMs, with the state of its Region. */
@@ -97,7 +100,8 @@ export function activeClusters(
     const [first, ...others] = activeTargets(utility, cluster, skip)
     if (member === undefined || first === undefined) return []
     const coversAllHsms = activeHsms(cluster, skip).length === cluster.hsms.length
-    return [{ ...member, targets: [first, ...others], coversAllHsms }]
+    const allHsmIds = cluster.hsms.map(({ hsmId }) => hsmId)
+    return [{ ...member, targets: [first, ...others], coversAllHsms, allHsmIds }]
   })
 }
 

@@ -165,6 +165,14 @@ describe('a deleted key', () => {
     expect(await check(world)).toEqual(['KEYS_DELETED'])
   })
 
+  test('is noticed by a check that skips the only remembered HSM', async () => {
+    const world = await checkedWorld()
+    replaceHsms(world, A, 'first')
+    world.hsms.deleteKey('leaked', US)
+    await check(world, skipping(world.hsms.in(A)[0]?.hsmId ?? ''))
+    expect(await check(world)).toEqual(['KEYS_DELETED'])
+  })
+
   test('is noticed if one HSM has lost it before the others', async () => {
     const world = await checkedWorld()
     world.hsms.deleteKey('leaked', world.hsms.in(A)[0]?.hsmId)
