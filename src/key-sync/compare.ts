@@ -152,9 +152,10 @@ export function isNamed(
 }
 
 /** Returns the values of `--except` that name a key of this family. */
-export function knownExceptValues({ listings, except = [] }: KeyComparison): string[] {
-  const keys = listings.flatMap((listing) => listing.keys)
-  return except.filter((value) => keys.some((key) => isNamed(key, [value])))
+export function knownExceptValues(comparison: KeyComparison): string[] {
+  const { except = [] } = comparison
+  const unknown = unknownKeyNames([comparison], except)
+  return except.filter((value) => !unknown.includes(value))
 }
 
 /** Returns the values of `--except` or `--restore` that name no key of any of these families. */

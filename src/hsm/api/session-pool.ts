@@ -1,7 +1,7 @@
 import { getOrCreate } from '../../core/collections.js'
 import { catchExpected, LockstepError, settleAll } from '../../core/errors/errors.js'
 import type { ClusterId } from '../../core/ids.js'
-import type { Clock } from '../../core/io/clock.js'
+import { type Clock, withinMs } from '../../core/io/clock.js'
 import type { Io } from '../../core/io/io.js'
 import type { HsmClient, HsmSession } from './hsm-client.js'
 import type { Target } from './target.js'
@@ -104,12 +104,9 @@ export class SessionPool {
 /** Pings each of a session's targets, and tells whether all of them answer in time. */
 async function isResponsive({ targets, session }: PooledSession, clock: Clock): Promise<boolean> {
   for (const target of targets) {
-    const timer = new AbortController()
     const ping = catchExpected(session.then((openSession) => openSession.ping(target)))
-    const hasAnswered = await Promise.race([
-      ping.then((result) => !(result instanceof LockstepError)),
-      clock.wait(PING_TIMEOUT_MS, timer.signal).then(() => false),
-    ]).finally(() => timer.abort())
+    const isAnswer = ping.then((result) => !(result instanceof LockstepError))
+    const hasAnswered = await withinMs(clock, PING_TIMEOUT_MS, isAnswer)
     if (!hasAnswered) return false
   }
   return true
