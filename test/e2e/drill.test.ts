@@ -7,7 +7,7 @@ import { blocksIn, sectionOf } from '../docs/code-blocks.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { testWith } from '../harness/installed.js'
-import { spawnProgram } from '../harness/lockstep.js'
+import { type RunningProgram, spawnProgram } from '../harness/lockstep.js'
 import { projectPath } from '../harness/project.js'
 import { readSecretValue } from '../harness/read-secret.js'
 import { fleetFixture, type RunningFleet, simulate } from '../harness/simulator.js'
@@ -73,22 +73,31 @@ test.each([
   )
 })
 
+/** Rotates a family with a cold standby, and makes a key that the standby's backup lacks. */
+async function prepareColdDrill(fleet: RunningFleet): Promise<void> {
+  const payments = { ...FAMILY, ...STANDBYS.cold.settings }
+  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify({ families: { payments } }))
+  await runOnFleet({ env: fleet.env, cwd: fleet.dir }, 'rotate:start --yes')
+  await fleet.fault('extra-key', '--region', US, '--user', 'CU:app_crypto')
+}
+
+/** Runs the guide's script, in which `lockstep` is a shell function with this body. */
+function runDrillScript(fleet: RunningFleet, lockstep: string): RunningProgram['ended'] {
+  const [block] = blocksIn(sectionOf('Script a cold drill', 'docs/drills.md'), 'sh')
+  const env = { ...fleet.env, NODE: process.execPath, PROGRAM: projectPath('bin/run.js') }
+  const script = `lockstep() { ${lockstep}; }\n${block}`
+  return spawnProgram('bash', ['-c', script], { cwd: fleet.dir, env }).ended
+}
+
 test.each([
   0, 6,
 ])("the guide's script fails back and updates the standby after a failover that exits with %i", async (exitCode) => {
   await using fleet = await simulate(await fleetWithOnly(C))
   const host = { env: fleet.env, cwd: fleet.dir }
-  const payments = { ...FAMILY, ...STANDBYS.cold.settings }
-  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify({ families: { payments } }))
-  await runOnFleet(host, 'rotate:start --yes')
-  await fleet.fault('extra-key', '--region', US, '--user', 'CU:app_crypto')
+  await prepareColdDrill(fleet)
 
-  const [block] = blocksIn(sectionOf('Script a cold drill', 'docs/drills.md'), 'sh')
-  const script = `lockstep() { "$NODE" "$PROGRAM" "$@" || return; [ "$2" != failover ] || return ${exitCode}; }\n${block}`
-  const env = { ...fleet.env, NODE: process.execPath, PROGRAM: projectPath('bin/run.js') }
-  expect(await spawnProgram('bash', ['-c', script], { ...host, env }).ended).toMatchObject({
-    exitCode,
-  })
+  const lockstep = `"$NODE" "$PROGRAM" "$@" || return; [ "$2" != failover ] || return ${exitCode}`
+  expect(await runDrillScript(fleet, lockstep)).toMatchObject({ exitCode })
   expect(await clusterOfEachHsm(fleet)).toEqual([A, A, C, C])
   // A family isn't ready while it's failed over, or a cluster lacks a key.
   expect(await runOnFleet(host, 'check')).toMatchObject({ exitCode: 0 })
@@ -100,22 +109,15 @@ test.each([
 ])("the guide's script ends the outage without a key that was deleted %s", async (_, isSeen, exitCode) => {
   await using fleet = await simulate(await fleetWithOnly(C))
   const host = { env: fleet.env, cwd: fleet.dir }
-  const payments = { ...FAMILY, ...STANDBYS.cold.settings }
-  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify({ families: { payments } }))
-  await runOnFleet(host, 'rotate:start --yes')
-  await fleet.fault('extra-key', '--region', US, '--user', 'CU:app_crypto')
+  await prepareColdDrill(fleet)
   if (isSeen) await runOnFleet(host, 'check')
   const { password } = await readSecretValue(fleet, US, 'hsm/payments/app_crypto')
   const deletion = ['key', 'delete', '--filter', 'attr.label=signing', '--cluster-id', A]
   const pin = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: `app_crypto:${password}` }
   await spawnProgram(fleet.ready.cloudhsmCli, deletion, { env: pin }).ended
 
-  const [block] = blocksIn(sectionOf('Script a cold drill', 'docs/drills.md'), 'sh')
-  const script = `lockstep() { "$NODE" "$PROGRAM" "$@"; }\n${block}`
-  const env = { ...fleet.env, NODE: process.execPath, PROGRAM: projectPath('bin/run.js') }
-  expect(await spawnProgram('bash', ['-c', script], { ...host, env }).ended).toMatchObject({
-    exitCode,
-  })
+  const lockstep = '"$NODE" "$PROGRAM" "$@"'
+  expect(await runDrillScript(fleet, lockstep)).toMatchObject({ exitCode })
   const labels = fleet.keys().map((keys) => keys.map(({ attributes }) => attributes['label']))
   expect(labels.map((each) => each.includes('signing'))).toEqual([false, false, true, true])
   expect(labels.filter((each) => each.includes(`made-in-${US}`))).toHaveLength(4)
