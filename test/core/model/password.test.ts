@@ -27,10 +27,28 @@ describe('passwords', () => {
     ['a leading hyphen', '-TEST-one'],
     ['an umlaut', 'TEST-\u00f6ne'],
     ['7 characters', 'TEST-on'],
+    ['double quotes around it', '"TEST-one"'],
+    ['single quotes around it', "'TEST-one'"],
+    ["the form of a pipeline's variable", '$(TEST.hsm-password_1)'],
   ])('a password with %s can be an old one, but not a new one', async (_, text) => {
     expect(isValidHsmPassword(new Secret(text))).toBe(true)
     const error = await errorOf(() => requireValidNewPassword(new Secret(text), 'it'))
     expect(error.code).toBe('PASSWORD_UNUSABLE')
+  })
+
+  test.each([
+    '"TEST-one',
+    `"TEST-one'`,
+    'TEST-"one"',
+    '$(TEST)one',
+    '$TEST-one',
+  ])('%s can be a new password', (text) => {
+    expect(() => requireValidNewPassword(new Secret(text), 'it')).not.toThrow()
+  })
+
+  test("quotes are named as the cause, although they've made the password too long", async () => {
+    const quoted = new Secret(`"${'x'.repeat(32)}"`)
+    expect((await errorOf(() => requireValidNewPassword(quoted, 'it'))).message).toContain('quotes')
   })
 
   test('generated passwords differ, and have 28 characters of all three classes', () => {
