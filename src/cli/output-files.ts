@@ -1,9 +1,9 @@
 // Checks the file that `--out` names, and chooses its format.
 
-import { accessSync, constants } from 'node:fs'
+import { accessSync, constants, existsSync } from 'node:fs'
 import { dirname, extname } from 'node:path'
 import { LockstepError } from '../core/errors/errors.js'
-import { fileError, readText, requireReplaceable } from '../core/os/files.js'
+import { decodeText, fileError, readBytes, requireReplaceable } from '../core/os/files.js'
 import { formatList } from '../core/text/format.js'
 import { parseJson } from '../core/text/json.js'
 
@@ -55,10 +55,11 @@ export async function requireOutputPath(path: string): Promise<void> {
 
 /**
  * Checks that a file isn't an incident record, so that no other report overwrites one.
- * @throws {LockstepError} `FILE_UNUSABLE`
+ * @throws {LockstepError} `FILE_UNUSABLE`, also if the file is too large to be any report
  */
 export async function requireNoRecord(path: string): Promise<void> {
-  const text = await readText(path, { isStored: true }).catch(() => '')
+  if (!existsSync(path)) return
+  const text = decodeText(await readBytes(path, { isStored: true })) ?? ''
   if (extractRecordJson(text) === null) return
   const remedy = 'In --out, name another file.'
   throw new LockstepError('FILE_UNUSABLE', `${path} is the record of an outage or drill`, remedy)

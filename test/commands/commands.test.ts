@@ -1,4 +1,4 @@
-import { readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
+import { readdir, readFile, stat, symlink, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from '@jest/globals'
 import { MAX_REASON_LENGTH } from '../../src/family/state/document.js'
@@ -261,6 +261,15 @@ describe('disaster recovery', () => {
     expect(
       (await run(failover, '--file', await settingsWith('after-change: exit 1'))).exitCode,
     ).toBe(4)
+  })
+
+  test('--out refuses an existing file of more than 100 MB, and leaves it as it is', async () => {
+    const out = join(fleet.dir, 'huge.html')
+    await writeFile(out, '')
+    await truncate(out, 100_000_001)
+    for (const command of [failover, 'check payments'])
+      expect((await run(command, '--out', out)).stderr).toContain('limit of 100 MB')
+    expect((await stat(out)).size).toBe(100_000_001)
   })
 
   test('--out has the record also after a failure, and adds the next run to it', async () => {

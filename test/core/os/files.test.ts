@@ -17,12 +17,13 @@ describe('files', () => {
     expect((await errorOf(readText(path))).code).toBe('FILE_UNUSABLE')
   })
 
-  test('a file may have 4 MB, and more only if lockstep has stored it', async () => {
+  test('a file may have 4 MB, or 100 MB if lockstep has stored it', async () => {
     expect(await readText(await newFile('x'.repeat(4_000_000)))).toHaveLength(4_000_000)
     const path = await newFile('x'.repeat(4_000_001))
     for (const oversized of [path, '/dev/zero'])
       expect((await errorOf(readText(oversized))).message).toContain('limit of 4 MB')
     expect(await readText(path, { isStored: true })).toHaveLength(4_000_001)
+    expect((await errorOf(readText('/dev/zero', { isStored: true }))).message).toContain('100 MB')
   })
 
   test('a replaced file keeps its mode', async () => {

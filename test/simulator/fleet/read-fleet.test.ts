@@ -37,8 +37,18 @@ function withUser(user: object): object {
 }
 
 describe('invalid fleet files', () => {
+  test('an endless file is refused after 16 MB', () => {
+    expect(() => readFleet('/dev/zero')).toThrow('more than 16 MB')
+  })
+
   test.each<[string, object | string, string]>([
     ['invalid YAML', 'families: [', 'FleetError: not YAML or JSON: '],
+    ['deep nesting', '['.repeat(1_000_000), 'FleetError: the fleet file is nested more than 100'],
+    [
+      'aliases that expand too far',
+      `a: &a [${'x,'.repeat(20_000)}]\nb: [${'*a,'.repeat(50)}]`,
+      'FleetError: the fleet file expands to more than a million values',
+    ],
     ['another version', { version: 2, families: [family] }, 'FleetError: version: must be 1'],
     [
       'an unknown key',
