@@ -25,6 +25,15 @@ test.each([
   expect(redactAndTruncate(text, Infinity, 'others')).toBe(masked)
 })
 
+test.each([
+  [128, true],
+  [129, false],
+])('a secret of %i characters is masked: %s', (length, isMasked) => {
+  const secret = `TEST-${length}-`.padEnd(length, 'x')
+  rememberPassword(secret)
+  expect(redactAndTruncate(secret, Infinity, 'others') === '[secret]').toBe(isMasked)
+})
+
 describe('a stream', () => {
   /** Returns what a new redactor shows of each chunk. */
   function show(...chunks: (Uint8Array | string)[]): string[] {
@@ -81,6 +90,22 @@ describe('a stream', () => {
     expect(show("::add-mask::TEST-it's\n", String.raw`+ : 'TEST-it'\''s'`, '\n').join('')).toBe(
       "::add-mask::[secret]\n+ : '[secret]'\n",
     )
+  })
+
+  test("masks such a value with GitHub's escapes decoded, line by line", () => {
+    show('::add-mask::TEST-sig%252B1%0D%0ATEST-sig%250A2\n')
+    expect(
+      show('a TEST-sig%2B1\n', 'b TEST-sig%0A2\n', '"TEST-sig%2B1\\r\\nTEST-sig%0A2"\n'),
+    ).toEqual(['a [secret]\n', 'b [secret]\n', '"[secret]"\n'])
+  })
+
+  test('keeps only the first 64 KB of such a value, and shows none of the rest', () => {
+    const start = '<'.padEnd(65_536, '=')
+    const rest = Array.from({ length: 50 }, () => '~'.repeat(10_000))
+    expect(show('::add-mask::', start, ...rest, '~\nnext\n').join('')).toBe(
+      '::add-mask::[secret]\nnext\n',
+    )
+    expect(show(`${start}~\n`)).toEqual(['[secret]~\n'])
   })
 
   test('masks nothing after an ::add-mask:: without a value', () => {
