@@ -54,6 +54,21 @@ test('a password in a URI is percent-encoded, and read back', () => {
   expect(parseSecretText(new Secret(text), [BLUE], '')?.password.reveal()).toBe(password)
 })
 
+test("a password in a URL's login is percent-encoded, but not in a plain PIN", () => {
+  const secret = {
+    pin: 'blue:TEST-old',
+    url: 'hsm://blue:TEST-old@signer/',
+    note: 'blue:TEST-old@hsm',
+  }
+  const { text } = update(JSON.stringify(secret), BLUE, 'TEST/new@2')
+  expect(JSON.parse(text)).toEqual({
+    pin: 'blue:TEST/new@2',
+    url: 'hsm://blue:TEST%2Fnew%402@signer/',
+    note: 'blue:TEST/new@2@hsm',
+  })
+  expect(update(text, BLUE, 'TEST-old')).toEqual({ text: JSON.stringify(secret), leftovers: [] })
+})
+
 test("a password in a URI that isn't validly percent-encoded is read as it is", () => {
   const text = new Secret('pkcs11:?pin-value=blue:TEST%zz')
   expect(parseSecretText(text, [BLUE], '')?.password.reveal()).toBe('TEST%zz')
