@@ -299,6 +299,23 @@ describe('readiness', () => {
     expect(summary(await check(world))).toEqual(['not-ready', `error SECRET_UNUSABLE ${US}`])
   })
 
+  test.each([
+    ['Failed', ['not-ready', `error SECRET_UNUSABLE ${US}`]],
+    ['InSync', ['ready']],
+  ])('with a replica in another account that is %s, the check says %j', async (status, expected) => {
+    const world = await rotatedWorld()
+    const send = world.cloud.send.bind(world.cloud)
+    const ReplicaSecretARN = `arn:aws:secretsmanager:${US}:444455556666:secret:app-a1b2c3`
+    world.cloud.send = (region, action, input) => ({
+      ...send(region, action, input),
+      ...(region === US &&
+        input['SecretId'] === world.secretOf() && {
+          CrossAccountReplicas: [{ ReplicaSecretARN, ReplicationStatus: status }],
+        }),
+    })
+    expect(summary(await check(world))).toEqual(expected)
+  })
+
   test('a password is overdue only once a daily job has had its time', async () => {
     const world = await rotatedWorld({ settings: { everyMs: 30 * DAY_MS } })
     await world.time.pass(31 * DAY_MS)
@@ -671,6 +688,17 @@ describe.each([
       'not-ready',
       `error BEHIND ${EU}`,
       `error SECRET_UNUSABLE ${EU}`,
+    ])
+  })
+
+  test("only --admin-login reads a cold Region's secret of the admin", async () => {
+    const world = await rotatedWorld(layout)
+    expect(summary(await check(world, { adminLogin: true }))).toEqual(['ready'])
+    world.calls.at({ name: 'GetSecretValue', region: EU, secret: ADMIN_SECRET }, 'deny', 'always')
+    expect(summary(await check(world))).toEqual(['ready'])
+    expect(summary(await check(world, { adminLogin: true }))).toEqual([
+      'unknown',
+      `unknown AWS_DENIED ${EU}`,
     ])
   })
 
