@@ -134,6 +134,11 @@ export class PublishedSecret {
     }
   }
 
+  /** Returns a copy whose `refresh` leaves this object as it is. */
+  copy(): PublishedSecret {
+    return new PublishedSecret(this.secret, this.appIdentity, this.description, this.format)
+  }
+
   /**
    * Writes a new version with this credential, and keeps the rest of the text.
    * @returns the keys whose values merely contain the old password, and were left as they are
