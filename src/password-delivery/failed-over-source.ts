@@ -41,7 +41,7 @@ export async function requireNotSuperseded(
   throw new LockstepError(
     'USAGE',
     new Message(
-      `${serving.region} has a newer password than ${source.region}`,
+      `${serving.region} has another password than ${source.region}`,
       `${settings.name} is failed over from ${source.region}, so you have to name a Region.`,
     ),
     joinSteps(forServing, forSource),

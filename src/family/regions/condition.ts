@@ -122,7 +122,7 @@ export function isRefusing(condition: Condition): boolean {
  * Returns whether none, some or all of a cluster's HSMs have refused a password, or list its user
  * as locked or missing.
  */
-function extentOfRefusal(
+export function extentOfRefusal(
   { state }: Region,
   cluster: Cluster,
   credential: Credential,

@@ -1,7 +1,7 @@
 // What several kinds of change need to know about the passwords that users have now. A Region
 // has "published" the passwords that its applications get: see `publishedCredentials`.
 
-import { LockstepError, Message } from '../../core/errors/errors.js'
+import { LockstepError, Message, settleAll } from '../../core/errors/errors.js'
 import { rerunStep } from '../../core/io/io.js'
 import { MistypedPasswordError } from '../../core/io/reprompt.js'
 import { formatCluster } from '../../core/model/cluster.js'
@@ -22,6 +22,7 @@ import {
   hasRefused,
 } from '../../family/logins/login.js'
 import { driftedCredentials, publishedCredentials } from '../../family/regions/region.js'
+import { clustersThatHad } from '../../family/regions/replaced-password.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import {
   appIdentitiesOf,
@@ -41,8 +42,9 @@ import {
   type GivenPasswords,
   type LeasedContext,
   storedHistory,
+  wasContacted,
 } from './change-context.js'
-import { adviceInputsOfChange } from './remedies.js'
+import { adviceInputsOfChange, stepForUnknownPassword } from './remedies.js'
 
 /** Returns the passwords that the Regions have published, in the order of the Regions. */
 export function allPublishedCredentials({ family, regions }: ChangeContext): Credential[] {
@@ -144,6 +146,42 @@ export function requireNoDrift(
       toStep(adviceForDrift(adviceInputsOfChange(context)), context.family),
     )
   }
+}
+
+/**
+ * Throws if every cluster refuses a stored password, and nothing explains that. A person may have
+ * replaced it after a leak. With a `secret`, `requireNoDrift` sees that without a login.
+ * @throws {LockstepError} `PASSWORD_UNKNOWN`
+ */
+export async function requireNotReplaced(
+  context: LeasedContext,
+  credential: Credential,
+): Promise<void> {
+  const { family, guard } = context
+  async function isAcceptedOnAny(clusters: readonly ActiveClusterWithState[]): Promise<boolean> {
+    const results = await settleAll(clusters.map((one) => guard.tryPassword(one, credential)))
+    return results.some(({ accepted }) => accepted.length > 0)
+  }
+
+  // This host may have no route to a Region that the plan hasn't contacted.
+  const regions = context.regions.map((listed) =>
+    wasContacted(listed) ? listed : { ...listed, clusters: [] },
+  )
+  const holders = clustersThatHad(family.settings, regions, credential)
+  if (holders.length === 0) return
+  const clusters = regions.flatMap((listed) => listed.clusters)
+  // The others probably refuse it, so they're spared a failed login unless it decides.
+  if (await isAcceptedOnAny(clusters.filter(({ clusterId }) => holders.includes(clusterId)))) return
+  if (await isAcceptedOnAny(clusters)) return
+  throw new LockstepError(
+    'PASSWORD_UNKNOWN',
+    new Message(
+      `every cluster refuses the current password of ${credential.user.name}`,
+      'If it was changed after a leak, setting it again would bring the leaked password back.',
+      'If nobody has changed it, see "A password was changed by hand" in docs/troubleshooting.md.',
+    ),
+    stepForUnknownPassword(context, credential.user),
+  )
 }
 
 /**
