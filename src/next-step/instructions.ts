@@ -46,6 +46,8 @@ const SENTENCES = {
     'If you have moved admin-state, copy each Region\'s former state there, as "Move a state" in docs/change-a-family.md shows.',
   'if-no-former-admin-state':
     "Only if there is no former state, as in a Region that you have added, replace both admins' passwords:",
+  'if-no-former-cold-admin':
+    "Only if there is no former state, replace both admins' passwords. For a cold cluster, type the admin's password from the time of its backup:",
 
   // Unfinished changes
   'rotate-unfinished': 'Finish the rotation:',

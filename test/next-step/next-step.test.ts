@@ -205,6 +205,14 @@ test('the plan of a repair calls its password what the status calls it', async (
   expect(names).toEqual(['current current', 'new new', 'previous previous'])
 })
 
+test.each([
+  ['empty', [TYPE_IT, 'lockstep rotate start payments']],
+  ['regional', ['lockstep rotate start payments']],
+  ['none', ['lockstep rotate start payments']],
+] as const)('a new family whose secrets are %s gets the steps %j', async (secrets, commands) => {
+  expect(commandsIn(await screenOfCheck(new World({ secrets })))).toEqual(commands)
+})
+
 test('a ready family has a step only if it has never been rotated', async () => {
   const world = new World()
   await world.change('repair')

@@ -12,6 +12,7 @@ import { decideOnDeletedKeys } from './deletions.js'
 import { hiddenRefusals, hsmsWithHiddenRefusal } from './hidden-refusals.js'
 import { actAsKeyOwner, giveUsersOneId } from './key-owners.js'
 import {
+  coldClustersIn,
   currentCredentials,
   hasFailedToShare,
   isRefusalHidden,
@@ -193,9 +194,10 @@ function isFutile(scenario: Scenario, line: CommandLine, last: CommandLine): boo
  */
 function toCommandLine(
   scenario: Scenario,
-  { name, flags }: LockstepCommand,
+  suggested: LockstepCommand,
   last: CommandLine,
 ): CommandLine | null {
+  const { name, flags } = suggested
   function valuesOf<Value extends string>(flag: string): Value[] {
     return [flags[flag] || []].flat() as Value[]
   }
@@ -203,7 +205,11 @@ function toCommandLine(
   const command = COMMANDS[name]
   const base: CommandLine | undefined =
     name === again().command.name ? last : command && { command, skip: [] }
-  const adminPasswords = valuesOf('admin-password')
+  // A person knows the admin's password from the time of a cold cluster's backup.
+  const restored = coldClustersIn(stepText({ instruction: '', command: suggested }))
+  const adminPasswords = valuesOf('admin-password').filter(
+    (value) => !restored.some((clusterId) => value.startsWith(clusterId)),
+  )
   // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error
   // names.
   const wasStranded =
@@ -217,6 +223,7 @@ function toCommandLine(
     ...(flags['from'] && { from: valuesOf<RegionName>('from') }),
     except: base.except ?? valuesOf('except'),
     restore: [base.restore, valuesOf('restore')].flatMap((names) => names ?? []),
+    restored,
     noKeys: base.noKeys || flags['no-keys'] === true,
     start: base.start ?? valuesOf<RegionName>('start'),
     retry: flags['retry'] === true || wasStranded || mayHaveOutdatedRefusal(scenario),

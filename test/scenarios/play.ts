@@ -1,6 +1,8 @@
-import type { RegionName } from '../../src/core/ids.js'
+import { LockstepError } from '../../src/core/errors/errors.js'
+import type { ClusterId, RegionName } from '../../src/core/ids.js'
 import type { ClusterSettings } from '../../src/family/settings/settings.js'
 import { CURRENT } from '../../src/simulator/aws/secret-versions.js'
+import { stepText } from '../assertions/screens.js'
 import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../world/calls.js'
 import { ADMIN_SECRET, ADMIN_STATE, KEY_MEMORY, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
@@ -11,7 +13,7 @@ import type { SettingsEdit } from './edits.js'
 import { degradeRegion, disturbAws, disturbWorld, makeKeys } from './faults.js'
 import { findLeak } from './leaks.js'
 import { followNextSteps } from './next-steps.js'
-import { endFaults, recover } from './recovery.js'
+import { coldClustersIn, endFaults, recover } from './recovery.js'
 import { Scenario } from './scenario.js'
 import { EVERY_MS } from './schedule-checker.js'
 import type { Violation } from './violation.js'
@@ -530,7 +532,15 @@ function randomCommand(
     ...(command === 'failback' && randomKeyFlags(scenario)),
     start: randomStart(scenario, line),
     current: isStaged && random.chance(0.15) ? [current] : [],
+    restored: command === 'admin' ? coldClustersAskedFor(scenario) : [],
   }
+}
+
+/** Returns the cold clusters whose admin's password the last `rotate admin` has asked for. */
+function coldClustersAskedFor({ runs }: Scenario): ClusterId[] {
+  const end = runs.findLast(({ command }) => command === 'admin')?.process.end
+  const result = end && 'value' in end ? end.value : null
+  return result instanceof LockstepError ? coldClustersIn(stepText(result.remedy)) : []
 }
 
 function randomCheckFlags({ random, hasKeys }: Scenario): Partial<CommandLine> {

@@ -1,4 +1,5 @@
 import { LockstepError } from '../../src/core/errors/errors.js'
+import type { ClusterId } from '../../src/core/ids.js'
 import type { Credential } from '../../src/core/model/password.js'
 import { credentialFor, includesCredentials } from '../../src/family/secrets/credentials.js'
 import { stepText } from '../assertions/screens.js'
@@ -364,7 +365,10 @@ export async function runOnce(
   const restored = world.settings.members
     .filter(({ region, clusterId }) => checker.admins.hasAdoptedWrongPassword(region, clusterId))
     .map(({ clusterId }) => clusterId)
-  const { process } = scenario.start({ ...line, restored })
+  const { process } = scenario.start({
+    ...line,
+    restored: [...new Set([...restored, ...(line.restored ?? [])])],
+  })
   if (layout.hooks !== true) stopApplicationsByHand(world, process.pid)
   const { end } = await process.stopped()
   return end === null || 'error' in end ? null : end.value
@@ -395,6 +399,8 @@ function stopApplicationsByHand(world: World, pid: number): void {
 /** Returns the command line that an error's remedy asks for, or null if there is nothing to try. */
 function followRemedy(scenario: Scenario, line: CommandLine, remedy: string): CommandLine | null {
   if (remedy.includes('--take-over') && !line.takeOver) return { ...line, takeOver: true }
+  const restored = coldClustersIn(remedy)
+  if (restored.length > 0 && !line.restored?.length) return { ...line, restored }
   // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error
   // names.
   const wasStranded =
@@ -408,6 +414,12 @@ function followRemedy(scenario: Scenario, line: CommandLine, remedy: string): Co
   if (remedy.includes('rotate start') && line.command !== 'rotate' && isUnknown)
     return { ...line, command: 'rotate', takeOver: true }
   return remedy.includes('Try again') ? line : null
+}
+
+/** Returns the cold clusters whose admin's password a step of `rotate admin` asks for. */
+export function coldClustersIn(step: string): ClusterId[] {
+  const command = /lockstep rotate admin .*/.exec(step)?.[0] ?? ''
+  return (command.match(/cluster-\w+(?==prompt)/g) ?? []) as ClusterId[]
 }
 
 /**
