@@ -33,9 +33,9 @@ export async function requireNoMissedServer(
   throw new LockstepError(
     'CLUSTER_NOT_FOUND',
     new Message(
-      `${oldConfig.path} has running HSMs that the search didn't find`,
+      `${oldConfig.path} has running HSMs that lockstep didn't find`,
       `The new config would lack ${formatList(running)}.`,
     ),
-    "Sign in so that lockstep can list their Region, with a --profile for each account. If they don't belong in the file, delete those servers from it.",
+    "Sign in so that lockstep can list their Region, with a --profile for each account. If you use several --cluster, name their cluster too. If they don't belong in the file, delete those servers from it.",
   )
 }

@@ -52,6 +52,8 @@ export interface ClonesContext extends CommandScope {
   readonly targets: readonly Target[]
   /** The clusters that are cold, or in a skipped Region. */
   readonly omitted: readonly ClusterId[]
+  /** Builds a command that also works on the clones in the skipped Regions. */
+  readonly commandWithSkipped: CommandScope['command']
   /**
    * Returns a function that gives a user's password for a target. A secret's name is looked up in
    * that target's Region, and any other source is read only once.
@@ -104,6 +106,19 @@ export async function openClones(
     return new LockstepCommand(name, { ...flags, ...clusters } as FlagsOf<Name>)
   }
 
+  function commandWithSkipped<Name extends FamilyCommandName>(
+    name: Name,
+    flags?: FlagsOf<Name>,
+  ): LockstepCommand<Name> {
+    const sameClusters = command(name, flags)
+    if ('settings' in from) return sameClusters
+    if (skip.regions.every((skipped) => from.refs.some(({ region }) => region === skipped)))
+      return sameClusters
+    // With several clusters, it wouldn't search for those that have no name yet.
+    const cluster = from.refs.slice(0, 1).map(formatClusterRef)
+    return sameClusters.withFlags({ cluster } as FlagsOf<Name>)
+  }
+
   function read(source: PasswordSource, which: PasswordSpec, cluster: Cluster): Promise<Secret> {
     const { region, profile, roleArn } = cluster
     if (family) return family.readPassword(source, which, region)
@@ -133,6 +148,7 @@ export async function openClones(
     skip,
     omitted,
     command,
+    commandWithSkipped,
     passwordsFrom,
   }
 }

@@ -322,11 +322,11 @@ async function chooseStepAfterWrites(
     if (unlocks)
       return {
         instruction: `When you can use ${formatList(skip)} again, try the same password everywhere:`,
-        command: clones.command('users verify', { user: userFlagOf(user) }),
+        command: clones.commandWithSkipped('users verify', { user: userFlagOf(user) }),
       }
     return {
       instruction: `When you can use ${formatList(skip)} again, set the same password everywhere:`,
-      command: clones.command('users set-password', {
+      command: clones.commandWithSkipped('users set-password', {
         user: userFlagOf(user),
         admin: admin?.name,
         password: passwordFlagOf(scope),

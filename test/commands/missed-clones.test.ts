@@ -1,6 +1,6 @@
 // The commands that need no lockstep.yaml never change, or leave out, a clone by mistake.
 
-import { readFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals'
 import { expectScreen } from '../assertions/screens.js'
@@ -13,9 +13,10 @@ const ENV = { AWS_MAX_ATTEMPTS: '1', LC_ALL: 'C.UTF-8', NEW: 'TEST-new-1', ADMIN
 const SET_PASSWORD =
   'users:set-password --user app --password env:NEW --admin-password env:ADMIN --yes'
 const UPDATE = 'config:generate --out merged.cfg'
-/** The third clone's Region, whose name is a typo away from the source's. */
+/** The third clone's Region. */
 const OHIO = 'us-east-2'
-/** Regions without a clone. The first is a typo away from `EU`. */
+const UPDATE_WITHOUT_EU = `${UPDATE} --cluster ${US}/${A} --cluster ${OHIO}/${C}`
+/** Regions without a clone. */
 const [LONDON, TOKYO] = ['eu-west-2', 'ap-northeast-1']
 
 let fleet: RunningFleet
@@ -45,6 +46,7 @@ describe('--skip in a change', () => {
     ['has no clone', [], `--skip ${LONDON}`],
     ["doesn't exist", [], '--skip eu-wset-1'],
     ['is denied like other unused Regions', [LONDON, TOKYO], `--skip ${LONDON}`],
+    ["is denied, although its name is unlike any clone's", [TOKYO], `--skip ${TOKYO}`],
     [
       'is denied, and has none of the named clusters',
       [LONDON],
@@ -55,16 +57,15 @@ describe('--skip in a change', () => {
     await deny(...denied)
     const { exitCode, stderr } = await run(`${SET_PASSWORD} ${flags}`)
     expect(exitCode).toBe(2)
-    expect(stderr).toContain("can't skip eu-w")
+    expect(stderr).toContain("can't skip")
     expect(await changedRegions()).toEqual([])
   })
 
   test.each([
     ['healthy', OHIO, async () => undefined],
-    ['denied', OHIO, () => deny(OHIO)],
     ['throttled', OHIO, () => fleet.fault('throttle', '--region', OHIO)],
     ['unreachable', OHIO, () => fleet.fault('aws-reset', '--region', OHIO)],
-    ['the denied source of the others', US, () => deny(US, TOKYO)],
+    ['the denied source of the others', US, () => deny(US)],
   ])('spares a Region that is %s', async (_, region, prepare) => {
     await prepare()
     expect((await run(`${SET_PASSWORD} --skip ${region}`)).exitCode).toBe(6)
@@ -94,9 +95,42 @@ describe('a denied Region', () => {
     )
   })
 
-  test("doesn't stop a change if it's unused", async () => {
+  test.each([
+    SET_PASSWORD,
+    `users:sync --user app --from HSM --to ${EU} --admin-password env:ADMIN --yes`,
+    `init main --user app --yes --cluster ${A}`,
+    UPDATE,
+  ])('stops %s although it is unused, and the step gets past that', async (line) => {
+    const source = (await fleet.state()).hsms.find(({ clusterId }) => clusterId === A)
     await deny(LONDON, TOKYO)
-    expect((await run(SET_PASSWORD)).exitCode).toBe(0)
+    const { exitCode, stderr } = await run(line.replace('HSM', `${source?.hsmId}`))
+    expect(exitCode).toBe(3)
+    expect(await readdir(fleet.dir)).not.toContain('merged.cfg')
+    expect(await changedRegions()).toEqual([])
+    const step = lastCommandIn(stderr)
+    for (const clusterId of [A, B, C]) expect(step).toContain(clusterId)
+    expect((await run(line === UPDATE ? step : `${step} --yes`)).exitCode).toBe(0)
+  })
+
+  test("doesn't stop a command that only reads", async () => {
+    await run(UPDATE)
+    await deny(LONDON, TOKYO)
+    for (const line of ['users:list', `${UPDATE} --check`])
+      expect((await run(line)).exitCode).toBe(0)
+  })
+
+  test('and a Region that is down take one step, whose reminder finds the skipped clone', async () => {
+    await deny(LONDON)
+    await fleet.fault('throttle', '--region', OHIO)
+    const { stderr } = await run(SET_PASSWORD)
+    expectScreen('search-denied-and-down.txt', stderr)
+    const { exitCode, stdout } = await run(`${lastCommandIn(stderr)} --yes`)
+    expect(exitCode).toBe(6)
+    expect(await changedRegions()).toEqual([EU, US])
+
+    await fleet.fault('throttle', '--region', OHIO, '--off')
+    await fleet.fault('region-denied', '--off')
+    await run(`${lastCommandIn(stdout)} --password env:NEW --admin-password env:ADMIN --yes`)
     expect(await changedRegions()).toEqual([EU, US, OHIO])
   })
 })
@@ -104,44 +138,44 @@ describe('a denied Region', () => {
 describe("an update of CMU's config", () => {
   beforeEach(() => run(UPDATE))
 
-  test('keeps the running HSMs of a Region that the search has missed', async () => {
+  test('keeps the running HSMs of a Region that the named clusters leave out', async () => {
     const before = await readConfig()
     await deny(EU)
-    const { exitCode, stderr } = await run(UPDATE)
+    const { exitCode, stderr } = await run(UPDATE_WITHOUT_EU)
     expect(exitCode).toBe(3)
     expect(await readConfig()).toBe(before)
     // The simulator chooses its addresses at random.
     expectScreen('config-missed-servers.txt', stderr.replaceAll(/127[\d.]+\d/g, 'ADDRESS'))
   })
 
-  test.each([
-    `--skip ${EU}`,
-    `--cluster ${US}/${A} --cluster ${OHIO}/${C}`,
-  ])('removes running HSMs with %s', async (flags) => {
-    expect((await run(`${UPDATE} ${flags}`)).exitCode).toBe(0)
+  test('removes the running HSMs of a skipped Region', async () => {
+    expect((await run(`${UPDATE} --skip ${EU}`)).exitCode).toBe(0)
     expect(JSON.parse(await readConfig()).servers).toHaveLength(4)
   })
 
   test('removes an HSM that AWS is deleting, which excuses no other', async () => {
     const [hsm] = (await fleet.state()).hsms
     await fleet.fault('degraded', '--hsm', `${hsm?.hsmId}`, '--state', 'DELETE_IN_PROGRESS')
-    await deny(EU)
-    expect((await run(UPDATE)).stderr).toMatch(/would lack [\d.]+ and [\d.]+\n/)
-    await fleet.fault('region-denied', '--off')
+    expect((await run(UPDATE_WITHOUT_EU)).stderr).toMatch(/would lack [\d.]+ and [\d.]+\n/)
     expect((await run(UPDATE)).exitCode).toBe(0)
     expect(JSON.parse(await readConfig()).servers).toHaveLength(5)
   })
 
   test("removes unlisted HSMs that don't accept connections", async () => {
-    await deny(EU)
     await fleet.fault('unreachable', '--region', EU)
-    expect((await run(UPDATE)).exitCode).toBe(0)
+    expect((await run(UPDATE_WITHOUT_EU)).exitCode).toBe(0)
     expect(JSON.parse(await readConfig()).servers).toHaveLength(4)
   })
 })
 
 function run(line: string): ReturnType<typeof runOnFleet> {
   return runOnFleet({ cwd: fleet.dir, env: { ...fleet.env, ...ENV } }, line)
+}
+
+/** Returns the last command that a screen suggests, as `run` takes it. */
+function lastCommandIn(screen: string): string {
+  const command = screen.match(/(?<=^ +lockstep ).*/gm)?.at(-1) ?? ''
+  return command.replace(/^(users|config) /, '$1:')
 }
 
 async function deny(...regions: string[]): Promise<void> {
