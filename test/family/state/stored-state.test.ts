@@ -4,7 +4,7 @@ import { UntrustedText } from '../../../src/core/text/printable.js'
 import type { StoredState } from '../../../src/family/state/stored-state.js'
 import { errorOf } from '../../assertions/errors.js'
 import { TWO_REGIONS } from '../../world/each-call.js'
-import { US } from '../../world/layout.js'
+import { STATE, US } from '../../world/layout.js'
 import { BEGINNING } from '../../world/virtual-time.js'
 import { MAX_READ_LAG_MS, World } from '../../world/world.js'
 
@@ -26,6 +26,16 @@ test("a write that loses a race waits until it can read the winner's version, an
   )
   await first.result()
   expect(world.state(US)?.attempts).toBe(3)
+})
+
+test('no write replaces a damaged state', async () => {
+  const world = new World(TWO_REGIONS)
+  world.cloud.write(US, STATE, 'placeholder')
+  const write = world.run(async (family) =>
+    (await family.states.readEvenIfDamaged(US)).update(addAttempts(1)),
+  )
+  expect((await errorOf(write)).code).toBe('STATE_UNUSABLE')
+  expect(world.cloud.read(US, STATE)).toBe('placeholder')
 })
 
 /** Starts a run that takes the lease, and returns about a second before that run calls `write`. */
