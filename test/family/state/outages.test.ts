@@ -2,7 +2,12 @@ import { expect, test } from '@jest/globals'
 import type { RegionName } from '../../../src/core/ids.js'
 import { UntrustedText } from '../../../src/core/text/printable.js'
 import { emptyState, type Outage, type RegionState } from '../../../src/family/state/document.js'
-import { beginOutage, currentOutage, endOutage } from '../../../src/family/state/outages.js'
+import {
+  beginOutage,
+  currentOutage,
+  endOutage,
+  firstEndAfter,
+} from '../../../src/family/state/outages.js'
 import { AP, EU, US } from '../../world/layout.js'
 
 const EARLIER = { at: '2026-12-02T03:15:00.000Z', by: new UntrustedText('alice') }
@@ -37,6 +42,15 @@ test("a failback's write that is applied twice begins one outage for a skipped R
     { ended: { kind: 'failback' } },
     { lost: [AP], ended: null },
   ])
+})
+
+test('a returning Region gets one copy of the ended outage, which shows its end without the others', () => {
+  const returning = emptyState()
+  const { outage } = failedOverFrom([US])
+  for (const _ of [1, 2]) endOutage(returning, outage, { skipped: [], givenUp: [] }, LATER)
+  expect(returning.outages).toEqual([{ ...outage, ended: { ...LATER, kind: 'failback' } }])
+  beginOutage(returning, [EU], { ...LATER, at: '2026-12-03T00:00:00.000Z' })
+  expect(firstEndAfter([returning], EARLIER.at)?.lost).toEqual([US])
 })
 
 function failedOverFrom(
