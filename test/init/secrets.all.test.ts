@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { SecretsManager } from '@aws-sdk/client-secrets-manager'
 import { afterAll, afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { parse, stringify } from 'yaml'
 import { TerminalIo } from '../../src/cli/terminal/terminal-io.js'
 import { LockstepError } from '../../src/core/errors/errors.js'
 import { Secret } from '../../src/core/text/secret.js'
@@ -37,6 +38,17 @@ test('without --user, init writes no new family, and its step lists the users', 
   expect(existsSync('new.yaml')).toBe(false)
   const step = JSON.parse(stdout).error.remedy.command.replace('lockstep users ', 'users:')
   expect((await run(step)).stdout).toContain('app_crypto')
+})
+
+test('init writes nothing if defaults would override a --secret that exists', async () => {
+  await run(`${INIT} --yes`)
+  const { source, destinations } = parse(await readFile('lockstep.yaml', 'utf8')).families.payments
+  const defaults = { source, destinations: [{ cluster: destinations[0], secret: 'eu/{family}' }] }
+  const old = { users: ['old'], secret: 'hsm/old', state: 'secretsmanager:old' }
+  const text = stringify({ defaults, families: { old } })
+  await writeFile('lockstep.yaml', text)
+  expect((await run(`${INIT} --yes`)).stderr).toContain(`would miss hsm/payments in ${EU}`)
+  expect(await readFile('lockstep.yaml', 'utf8')).toBe(text)
 })
 
 test("a mistyped family's name leaves the file as it was", async () => {
