@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from '@jest/globals'
+import { expect, jest, test } from '@jest/globals'
 import { projectPath } from '../harness/project.js'
 import { TEST_ALL } from '../harness/test-all.js'
 import type { PlacedHsm } from '../world/hsms.js'
@@ -29,10 +29,16 @@ test(`in ${USERS_SCENARIOS} random scenarios, the steps of the users commands en
 })
 
 test('the checker credits both of two failovers that write the same outage', async () => {
-  const { violation, lines } = await playScenario(800326)
-  const twoAtOnce = /^( *[\d.]+) +run \d+: lockstep failover .*\n\1 +run \d+: lockstep failover /m
-  expect(lines.join('\n')).toMatch(twoAtOnce)
-  expect(violation).toBeNull()
+  const scenario = new Scenario(1)
+  const { world, checker } = scenario
+  await scenario.start({ command: 'rotate', skip: [] }).process.stopped()
+  await world.time.pass(MAX_READ_LAG_MS + 1)
+  // With the same latencies and clocks, both write the same bytes.
+  world.calls.latencyMs = () => 50
+  jest.spyOn(scenario.random, 'pick').mockReturnValue(0)
+  const runs = [1, 2].map(() => scenario.start({ command: 'failover', skip: [US] }))
+  for (const { process } of runs) expect(await process.result()).toMatchObject({ summary: 'done' })
+  expect(checker.violation).toBeNull()
 })
 
 test.each([

@@ -111,12 +111,12 @@ export function describeStateTests(start: () => Promise<StandIns>): void {
       })
     })
 
-    test('that another tool has overwritten is damaged, and can be replaced', async () => {
+    test('that another tool has overwritten is damaged, and can be written once it is emptied', async () => {
       await takeLease(await openState(secret), 'a')
       await fill(secret, 'placeholder')
-      const state = await openState(secret)
-      expect(state.damage).not.toBeNull()
-      await takeLease(state, 'b')
+      expect((await openState(secret)).damage).not.toBeNull()
+      await secret.put({ id: 'emptied-by-a-person'.padEnd(32, '-'), text: new Secret('{}') })
+      await takeLease(await openState(secret), 'b')
       expect((await openState(secret)).document.lease?.holder.raw).toBe('b')
     })
 
