@@ -10,7 +10,7 @@ import {
 } from '../core/errors/errors.js'
 import type { ClusterId } from '../core/ids.js'
 import type { Io } from '../core/io/io.js'
-import { type Cluster, formatClusterRef } from '../core/model/cluster.js'
+import { type Cluster, findUnnamedRegions, formatClusterRef } from '../core/model/cluster.js'
 import { inactiveHsmError, inactiveHsms } from '../core/model/cluster-health.js'
 import { Skip } from '../core/model/skip.js'
 import type { FamilyCommandName, FlagsOf } from '../core/steps/command.js'
@@ -52,7 +52,10 @@ export interface ClonesContext extends CommandScope {
   readonly targets: readonly Target[]
   /** The clusters that are cold, or in a skipped Region. */
   readonly omitted: readonly ClusterId[]
-  /** Builds a command that also works on the clones in the skipped Regions. */
+  /**
+   * Builds a command that also works on the clones in the skipped Regions. If the clusters are named,
+   * it has a placeholder for each of those that isn't.
+   */
   readonly commandWithSkipped: CommandScope['command']
   /**
    * Returns a function that gives a user's password for a target. A secret's name is looked up in
@@ -100,24 +103,15 @@ export async function openClones(
   function command<Name extends FamilyCommandName>(
     name: Name,
     flags?: FlagsOf<Name>,
+    moreClusters: readonly string[] = [],
   ): LockstepCommand<Name> {
     if ('settings' in from) return from.command(name, flags)
-    const clusters = { cluster: from.refs.map(formatClusterRef), profile: from.profiles }
-    return new LockstepCommand(name, { ...flags, ...clusters } as FlagsOf<Name>)
+    const cluster = [...from.refs.map(formatClusterRef), ...moreClusters]
+    return new LockstepCommand(name, { ...flags, cluster, profile: from.profiles } as FlagsOf<Name>)
   }
 
-  function commandWithSkipped<Name extends FamilyCommandName>(
-    name: Name,
-    flags?: FlagsOf<Name>,
-  ): LockstepCommand<Name> {
-    const sameClusters = command(name, flags)
-    if ('settings' in from) return sameClusters
-    if (skip.regions.every((skipped) => from.refs.some(({ region }) => region === skipped)))
-      return sameClusters
-    // With several clusters, it wouldn't search for those that have no name yet.
-    const cluster = from.refs.slice(0, 1).map(formatClusterRef)
-    return sameClusters.withFlags({ cluster } as FlagsOf<Name>)
-  }
+  const unnamed = 'refs' in from ? findUnnamedRegions(from.refs, skip.regions) : []
+  const placeholders = unnamed.map((region) => `${region}/CLUSTER-ID`)
 
   function read(source: PasswordSource, which: PasswordSpec, cluster: Cluster): Promise<Secret> {
     const { region, profile, roleArn } = cluster
@@ -148,7 +142,7 @@ export async function openClones(
     skip,
     omitted,
     command,
-    commandWithSkipped,
+    commandWithSkipped: (name, flags) => command(name, flags, placeholders),
     passwordsFrom,
   }
 }

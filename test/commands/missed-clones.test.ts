@@ -119,7 +119,7 @@ describe('a denied Region', () => {
       expect((await run(line)).exitCode).toBe(0)
   })
 
-  test('and a Region that is down take one step, whose reminder finds the skipped clone', async () => {
+  test('and a Region that is down take one step, whose reminder asks for the skipped clone', async () => {
     await deny(LONDON)
     await fleet.fault('throttle', '--region', OHIO)
     const { stderr } = await run(SET_PASSWORD)
@@ -130,7 +130,9 @@ describe('a denied Region', () => {
 
     await fleet.fault('throttle', '--region', OHIO, '--off')
     await fleet.fault('region-denied', '--off')
-    await run(`${lastCommandIn(stdout)} --password env:NEW --admin-password env:ADMIN --yes`)
+    const reminder = `${lastCommandIn(stdout)} --password env:NEW --admin-password env:ADMIN --yes`
+    expect((await run(reminder)).exitCode).toBe(2)
+    await run(reminder.replace('CLUSTER-ID', C))
     expect(await changedRegions()).toEqual([EU, US, OHIO])
   })
 })
@@ -148,8 +150,20 @@ describe("an update of CMU's config", () => {
     expectScreen('config-missed-servers.txt', stderr.replaceAll(/127[\d.]+\d/g, 'ADDRESS'))
   })
 
-  test('removes the running HSMs of a skipped Region', async () => {
-    expect((await run(`${UPDATE} --skip ${EU}`)).exitCode).toBe(0)
+  test("keeps a denied Region's running HSMs if the search's step skips another Region", async () => {
+    await deny(EU)
+    await fleet.fault('throttle', '--region', TOKYO)
+    const step = lastCommandIn((await run(UPDATE)).stderr)
+    expect(step).toContain(`--skip ${TOKYO}`)
+    expect((await run(step)).exitCode).toBe(3)
+    expect(JSON.parse(await readConfig()).servers).toHaveLength(6)
+  })
+
+  test.each([
+    UPDATE,
+    `${UPDATE_WITHOUT_EU} --cluster ${EU}/${B}`,
+  ])('removes the running HSMs of a skipped Region in %s', async (line) => {
+    expect((await run(`${line} --skip ${EU}`)).exitCode).toBe(0)
     expect(JSON.parse(await readConfig()).servers).toHaveLength(4)
   })
 

@@ -95,6 +95,19 @@ export function formatExactRefs(refs: readonly ClusterRef[]): string[] {
   return (refs.length === 1 ? [...refs, ...refs] : refs).map(formatClusterRef)
 }
 
+/**
+ * Returns those of these Regions in which several values of `--cluster` name no cluster. With fewer
+ * values it returns none, since a search then finds the clones.
+ */
+export function findUnnamedRegions(
+  refs: readonly ClusterRef[],
+  regions: readonly RegionName[],
+): RegionName[] {
+  return refs.length > 1
+    ? regions.filter((name) => !refs.some(({ region }) => region === name))
+    : []
+}
+
 const CLUSTER_REF = /^(?:(?:([^:/]+):)?([^:/]+)\/)?([^:/]+)$/
 
 /** Parses a `ClusterRef`, or returns null if the text doesn't name a cluster. */
