@@ -37,6 +37,11 @@ test.each([
   ['a Region with only backups', { source: A, destinations: [B], cold: ['eu-north-1'] }, [A, B]],
   ['a clone in another account', { source: A, destinations: [B, ELSEWHERE] }, [A]],
   [
+    "a clone with its own profile, which the named clusters can't include",
+    { source: A, destinations: [B, { cluster: ELSEWHERE, profile: 'dr' }] },
+    [A, B],
+  ],
+  [
     'a clone behind a role, in a Region that was searched',
     { source: A, destinations: [B, { cluster: DELETED, 'role-arn': ROLE }] },
     [],
