@@ -5,6 +5,8 @@ import { LockstepError, Message } from '../../core/errors/errors.js'
 import { confirmInteractively } from '../../core/io/io.js'
 import { type Cluster, formatCluster } from '../../core/model/cluster.js'
 import { capitalize, formatList } from '../../core/text/format.js'
+import type { ClusterSettings } from '../../family/settings/settings.js'
+import { wasAnyOpen } from '../../family/state/outages.js'
 import { type ChangeContext, storedHistory } from '../model/change-context.js'
 import { findUnlistedClones } from './unlisted-clones.js'
 
@@ -15,7 +17,7 @@ import { findUnlistedClones } from './unlisted-clones.js'
  */
 export async function requireNoOtherOwner(context: ChangeContext): Promise<void> {
   const { settings, io } = context.family
-  if (settings.members.some((member) => isVerified(context, member))) return
+  if (settings.members.some((member) => isEstablished(context, member))) return
   const hasHistory = storedHistory(context).decisions.length > 0
   const owners = await (hasHistory ? findOwnersOfState(context) : findOwnersOfSecret(context))
   if (owners.length === 0) return
@@ -44,6 +46,18 @@ async function findOwnersOfSecret(context: ChangeContext): Promise<Cluster[]> {
   return (await findUnlistedClones(context)).filter(({ createdAt }) =>
     own.every((cluster) => createdAt && cluster.createdAt && createdAt < cluster.createdAt),
   )
+}
+
+/**
+ * Tells whether a state has verified a cluster outside an outage. A failover asks nothing, so what it
+ * has verified doesn't show whose state this is.
+ */
+function isEstablished({ regions }: ChangeContext, { clusterId }: ClusterSettings): boolean {
+  return regions.some(({ region }) => {
+    const { clusters, outages } = region.state.document
+    const verifiedAt = clusters[clusterId]?.verifiedAt
+    return verifiedAt && !wasAnyOpen(outages, verifiedAt)
+  })
 }
 
 function isVerified(

@@ -7,7 +7,7 @@ import { rotateAdmins } from '../../../src/rotation/rotate-admins.js'
 import { errorOf } from '../../assertions/errors.js'
 import { expectScreen } from '../../assertions/screens.js'
 import { A, B, C, EU, type Layout, STATE, settingsOf, US, USER } from '../../world/layout.js'
-import { failOverOne } from '../../world/recovery.js'
+import { failBackOne, failOverOne } from '../../world/recovery.js'
 import { World } from '../../world/world.js'
 
 const PAIR = [US, EU].map((region) => ({ region, hsms: 1 }))
@@ -85,7 +85,7 @@ test('a family that replaces all its clusters asks nothing about clones that it 
   expect((await world.change('repair')).outcome).toBe('done')
 })
 
-test('a failover never asks', async () => {
+test("a failover never asks, and its repair doesn't answer for later changes", async () => {
   const world = await withProduction()
   useStaging(world)
   world.hsms.lock(USER, C)
@@ -93,6 +93,17 @@ test('a failover never asks', async () => {
     failOverOne(family, { lost: [EU], confirm: world.confirm }),
   )
   expect(outcome).toBe('done')
+  const failback = world.run((family) => failBackOne(family, { confirm: world.confirm }))
+  expect((await errorOf(failback)).code).toBe('APPROVAL_NEEDED')
+})
+
+test('a family whose clusters were all last verified in an outage asks nothing about newer clones', async () => {
+  const world = await withProduction()
+  const { confirm } = world
+  for (const clusterId of [A, B]) world.hsms.lock(USER, clusterId)
+  await world.run((family) => failOverOne(family, { lost: [EU], confirm }))
+  await world.run((family) => failBackOne(family, { confirm }))
+  expect((await world.change('rotate')).outcome).toBe('done')
 })
 
 /** Returns a world in which production has stored its password, beside newer clones. */
