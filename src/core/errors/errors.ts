@@ -42,7 +42,7 @@ export const ERROR_CODES = {
   LOGIN_REFUSED: "A user's login failed, usually because of its password.",
   WRITE_FAILED: "An HSM didn't confirm a change, so its password isn't known.",
   KEYS_MISSING: "A cluster or a user lacks a key, or a key couldn't be copied or shared.",
-  SECRET_UNUSABLE: "A secret is missing, or can't be parsed or published to.",
+  SECRET_UNUSABLE: "A secret is missing, was overwritten, or can't be parsed or published to.",
   STATE_UNUSABLE: "A Region's state is missing, damaged, another family's, or can't be opened.",
   PASSWORD_UNKNOWN: "The state doesn't have the password that the command needs.",
   UNFINISHED_CHANGE: "An earlier change hasn't ended.",

@@ -97,7 +97,7 @@ async function readNewest(folder: string, key: FileKey): Promise<StateVersion> {
   throw new LockstepError(
     'STATE_UNUSABLE',
     `${path} is damaged`,
-    'Restore it from a backup, or move it away and repair the family.',
+    'Restore its folder from a backup. Before you move it away instead, read "The state is damaged" in docs/troubleshooting.md.',
   )
 }
 
