@@ -49,14 +49,17 @@ async function findOwnersOfSecret(context: ChangeContext): Promise<Cluster[]> {
 }
 
 /**
- * Tells whether a state has verified a cluster outside an outage. A failover asks nothing, so what it
- * has verified doesn't show whose state this is.
+ * Tells whether a state has verified a cluster, other than in a failover. That asks nothing, so it doesn't
+ * show whose state this is. An outage with a decision, such as a rotation, has had a change that asks.
  */
 function isEstablished({ regions }: ChangeContext, { clusterId }: ClusterSettings): boolean {
   return regions.some(({ region }) => {
-    const { clusters, outages } = region.state.document
+    const { clusters, outages, decisions } = region.state.document
     const verifiedAt = clusters[clusterId]?.verifiedAt
-    return verifiedAt && !wasAnyOpen(outages, verifiedAt)
+    const unasked = outages.filter(
+      (outage) => !decisions.some(({ at }) => wasAnyOpen([outage], at)),
+    )
+    return verifiedAt && !wasAnyOpen(unasked, verifiedAt)
   })
 }
 

@@ -6,7 +6,19 @@ import type { FamilySettings } from '../../../src/family/settings/settings.js'
 import { rotateAdmins } from '../../../src/rotation/rotate-admins.js'
 import { errorOf } from '../../assertions/errors.js'
 import { expectScreen } from '../../assertions/screens.js'
-import { A, B, C, EU, type Layout, STATE, settingsOf, US, USER } from '../../world/layout.js'
+import { skipping } from '../../harness/skip.js'
+import {
+  A,
+  B,
+  C,
+  EU,
+  FIRST_PASSWORD,
+  type Layout,
+  STATE,
+  settingsOf,
+  US,
+  USER,
+} from '../../world/layout.js'
 import { failBackOne, failOverOne } from '../../world/recovery.js'
 import { World } from '../../world/world.js'
 
@@ -104,6 +116,18 @@ test('a family whose clusters were all last verified in an outage asks nothing a
   await world.run((family) => failOverOne(family, { lost: [EU], confirm }))
   await world.run((family) => failBackOne(family, { confirm }))
   expect((await world.change('rotate')).outcome).toBe('done')
+})
+
+test('a family that has rotated in an outage may then replace its lost cluster, which still runs', async () => {
+  const world = await withProduction()
+  const { confirm } = world
+  await world.run((family) => failOverOne(family, { lost: [US], confirm }))
+  await world.change('rotate', { skip: skipping(US) })
+  const [source, standby = source] = world.settings.members
+  world.settings = { ...world.settings, members: [{ ...source, clusterId: C }, standby] }
+  await world.run((family) => failBackOne(family, { confirm }))
+  expect(world.hsms.accept(USER, world.published(EU)[0]?.password ?? FIRST_PASSWORD, C)).toBe(true)
+  expect(world.hsms.accept(USER, FIRST_PASSWORD, C)).toBe(false)
 })
 
 /** Returns a world in which production has stored its password, beside newer clones. */
