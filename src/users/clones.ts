@@ -15,6 +15,8 @@ import { inactiveHsmError, inactiveHsms } from '../core/model/cluster-health.js'
 import { Skip } from '../core/model/skip.js'
 import type { FamilyCommandName, FlagsOf } from '../core/steps/command.js'
 import { LockstepCommand } from '../core/steps/command.js'
+import type { Step } from '../core/steps/step.js'
+import { formatList } from '../core/text/format.js'
 import type { Secret } from '../core/text/secret.js'
 import { type ClusterSelector, chooseClusters } from '../discovery/choose-clusters.js'
 import type { FamilyContext } from '../family/context/family.js'
@@ -53,10 +55,11 @@ export interface ClonesContext extends CommandScope {
   /** The clusters that are cold, or in a skipped Region. */
   readonly omitted: readonly ClusterId[]
   /**
-   * Builds a command that also works on the clones in the skipped Regions. If the clusters are named,
-   * it has a placeholder for each of those that isn't.
+   * Returns the step that reminds a person of what was skipped. If the clusters are named, its command
+   * has a placeholder for each skipped Region in which none is.
+   * @param action what to do then, such as `set the same password everywhere`
    */
-  readonly commandWithSkipped: CommandScope['command']
+  reminder<Name extends FamilyCommandName>(action: string, name: Name, flags: FlagsOf<Name>): Step
   /**
    * Returns a function that gives a user's password for a target. A secret's name is looked up in
    * that target's Region, and any other source is read only once.
@@ -110,8 +113,20 @@ export async function openClones(
     return new LockstepCommand(name, { ...flags, cluster, profile: from.profiles } as FlagsOf<Name>)
   }
 
-  const unnamed = 'refs' in from ? findUnnamedRegions(from.refs, skip.regions) : []
-  const placeholders = unnamed.map((region) => `${region}/CLUSTER-ID`)
+  function reminder<Name extends FamilyCommandName>(
+    action: string,
+    name: Name,
+    flags: FlagsOf<Name>,
+  ): Step {
+    const unnamed = 'refs' in from ? findUnnamedRegions(from.refs, skip.regions) : []
+    const placeholders = unnamed.map((region) => `${region}/CLUSTER-ID`)
+    const toFillIn =
+      unnamed.length > 0 ? ". Replace CLUSTER-ID with its clone's ID, if it has a clone" : ''
+    return {
+      instruction: `When you can use ${formatList(skip.flagValues)} again, ${action}${toFillIn}:`,
+      command: command(name, flags, placeholders),
+    }
+  }
 
   function read(source: PasswordSource, which: PasswordSpec, cluster: Cluster): Promise<Secret> {
     const { region, profile, roleArn } = cluster
@@ -142,7 +157,7 @@ export async function openClones(
     skip,
     omitted,
     command,
-    commandWithSkipped: (name, flags) => command(name, flags, placeholders),
+    reminder,
     passwordsFrom,
   }
 }

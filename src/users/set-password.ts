@@ -317,21 +317,16 @@ async function chooseStepAfterWrites(
 ): Promise<Step | null> {
   const { user } = plan
   const scope = { ...clones, passwordSource: password }
-  const skip = clones.skip.flagValues
-  if (to === undefined && skip.length > 0) {
+  if (to === undefined && clones.skip.flagValues.length > 0) {
     if (unlocks)
-      return {
-        instruction: `When you can use ${formatList(skip)} again, try the same password everywhere:`,
-        command: clones.commandWithSkipped('users verify', { user: userFlagOf(user) }),
-      }
-    return {
-      instruction: `When you can use ${formatList(skip)} again, set the same password everywhere:`,
-      command: clones.commandWithSkipped('users set-password', {
+      return clones.reminder('try the same password everywhere', 'users verify', {
         user: userFlagOf(user),
-        admin: admin?.name,
-        password: passwordFlagOf(scope),
-      }),
-    }
+      })
+    return clones.reminder('set the same password everywhere', 'users set-password', {
+      user: userFlagOf(user),
+      admin: admin?.name,
+      password: passwordFlagOf(scope),
+    })
   }
   if (writtenTargets(plan).length === clones.targets.length) return null
   // The user may be missing or locked on the targets that got no write.
