@@ -131,6 +131,7 @@ describe('a denied Region', () => {
     await fleet.fault('throttle', '--region', OHIO, '--off')
     await fleet.fault('region-denied', '--off')
     const reminder = `${lastCommandIn(stdout)} --password env:NEW --admin-password env:ADMIN --yes`
+    expect(stdout).toMatch(/Replace\s+CLUSTER-ID/)
     expect((await run(reminder)).exitCode).toBe(2)
     await run(reminder.replace('CLUSTER-ID', C))
     expect(await changedRegions()).toEqual([EU, US, OHIO])

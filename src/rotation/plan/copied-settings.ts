@@ -49,17 +49,19 @@ async function findOwnersOfSecret(context: ChangeContext): Promise<Cluster[]> {
 }
 
 /**
- * Tells whether a state has verified a cluster, other than in a failover. That asks nothing, so it doesn't
- * show whose state this is. An outage with a decision, such as a rotation, has had a change that asks.
+ * Tells whether a state has verified a cluster as its own. A failover asks nothing, so what was verified
+ * in an outage counts only in a state that knows no unlisted cluster.
  */
-function isEstablished({ regions }: ChangeContext, { clusterId }: ClusterSettings): boolean {
+function isEstablished(
+  { family, regions }: ChangeContext,
+  { clusterId }: ClusterSettings,
+): boolean {
+  const listed: string[] = family.settings.members.map((member) => member.clusterId)
   return regions.some(({ region }) => {
-    const { clusters, outages, decisions } = region.state.document
+    const { clusters, outages } = region.state.document
     const verifiedAt = clusters[clusterId]?.verifiedAt
-    const unasked = outages.filter(
-      (outage) => !decisions.some(({ at }) => wasAnyOpen([outage], at)),
-    )
-    return verifiedAt && !wasAnyOpen(unasked, verifiedAt)
+    const knowsUnlisted = Object.keys(clusters).some((id) => !listed.includes(id))
+    return verifiedAt && !(knowsUnlisted && wasAnyOpen(outages, verifiedAt))
   })
 }
 

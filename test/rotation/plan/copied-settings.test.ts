@@ -109,6 +109,19 @@ test("a failover never asks, and its repair doesn't answer for later changes", a
   expect((await errorOf(failback)).code).toBe('APPROVAL_NEEDED')
 })
 
+test("production's rotation in an outage doesn't answer for a copy that has failed over", async () => {
+  const world = await withProduction()
+  const failOver = () =>
+    world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+  await failOver()
+  await world.change('rotate', { skip: skipping(US) })
+  useStaging(world)
+  await failOver()
+  const rotation = world.change('rotate', { skip: skipping(US) })
+  expect((await errorOf(rotation)).code).toBe('APPROVAL_NEEDED')
+  expect(world.hsms.accept(USER, world.published(EU)[0]?.password ?? FIRST_PASSWORD, B)).toBe(true)
+})
+
 test('a family whose clusters were all last verified in an outage asks nothing about newer clones', async () => {
   const world = await withProduction()
   const { confirm } = world
