@@ -10,6 +10,7 @@ import { includesCredential } from '../secrets/credentials.js'
 import type { FamilySettings } from '../settings/settings.js'
 import { isUnfinished } from '../state/history.js'
 import { publishedCredentials, type Region } from './region.js'
+import { hasVerifiedHsm } from './targets.js'
 
 /** A Region, with the clusters on which a repair could try a password, and the users listed there. */
 interface RegionToTry {
@@ -42,12 +43,11 @@ export function clustersThatHad(
   return regions
     .filter(({ region }) => includesCredential(publishedCredentials(settings, region), credential))
     .flatMap(({ region, clusters }) =>
-      clusters.map(({ clusterId }) => clusterId).filter((id) => hasVerifiedHsm(region, id)),
+      clusters
+        .map(({ clusterId }) => clusterId)
+        .filter((clusterId) => {
+          const targets = region.clusters.filter((cluster) => cluster.clusterId === clusterId)
+          return hasVerifiedHsm({ state: region.state, clusterId, targets })
+        }),
     )
-}
-
-function hasVerifiedHsm({ state, clusters }: Region, id: ClusterId): boolean {
-  const verified = state.document.clusters[id]?.hsms ?? []
-  const hsms = clusters.find(({ clusterId }) => clusterId === id)?.hsms ?? []
-  return hsms.some(({ hsmId }) => verified.includes(hsmId))
 }

@@ -105,8 +105,13 @@ export function activeClusters(
   })
 }
 
+/** A cluster with its Region's state. `targets` may also be the cluster itself, for all its HSMs. */
+interface ClusterHsms extends Pick<ActiveClusterWithState, 'state' | 'clusterId'> {
+  readonly targets: readonly (Target | Cluster)[]
+}
+
 /** Tells whether a cluster still has any of the HSMs on which a change last verified it. */
-export function hasVerifiedHsm({ state, clusterId, targets }: ActiveClusterWithState): boolean {
+export function hasVerifiedHsm({ state, clusterId, targets }: ClusterHsms): boolean {
   const verifiedHsmIds = state.document.clusters[clusterId]?.hsms ?? []
   return hsmIdsOf(targets).some((hsmId) => verifiedHsmIds.includes(hsmId))
 }
