@@ -143,7 +143,9 @@ export class Hsms implements CloudHsmState {
 
   /** Tells whether a user owns or shares a private or secret key on any HSM of a place. */
   hasKey(name: string, place: string): boolean {
-    const keys = this.in(place).flatMap(({ hsm }) => [...hsm.keys.values()])
+    const keys = this.in(place).flatMap(({ hsm }) =>
+      [...hsm.keys.values()].map((key) => hsm.withCurrentOwner(key)),
+    )
     return keys
       .filter(({ attributes }) => attributes['class'] !== 'public-key')
       .some(({ owner, sharedWith }) => owner === name || sharedWith.includes(name))

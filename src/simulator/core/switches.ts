@@ -28,6 +28,11 @@ const HSM_SWITCHES = {
   tokenLimit: z.enum(['per-service', 'per-user']).default('per-service'),
   /** Whether an added HSM gets the cluster's current users or those of the fleet file. */
   addedHsmUsers: z.enum(['sibling', 'original']).default('sibling'),
+  /**
+   * How an HSM finds a key's owner. With `id`, a user that is created again has its former keys only if
+   * it gets the same ID.
+   */
+  keyOwnerMatches: z.enum(['id', 'name']).default('id'),
   /** Whether `key list --verbose` shows a key's owner and shares to other users than the owner. */
   sharedUserSeesUsers: z.boolean().default(true),
 }

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import type { Switches } from '../core/switches.js'
-import type { ListedKey } from './key.js'
+import type { ListedKey, StoredKey } from './key.js'
 import type { LoginRequest } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import { isSignedBy, Tokens } from './tokens.js'
@@ -57,7 +57,7 @@ export class SimulatedHsm {
   /** The login counts, by `userMapKey`. */
   readonly logins = new Map<string, LoginCounts>()
   /** The keys by reference, the oldest first. */
-  keys = new Map<string, ListedKey>()
+  keys = new Map<string, StoredKey>()
   readonly #users = new Map<string, User>()
   readonly #sessions = new Set<Session>()
 
@@ -108,7 +108,17 @@ export class SimulatedHsm {
 
   /** Removes a user without any checks. Its keys stay. */
   remove(user: User): void {
+    for (const key of this.rules.keyOwnerMatches === 'id' ? this.keys.values() : []) {
+      if (key.ownerId === undefined && key.owner === user.name.toLowerCase())
+        this.keys.set(key.reference, { ...key, ownerId: user.id })
+    }
     this.#users.delete(userMapKey(user))
+  }
+
+  /** Returns a key with the name of the user who owns it now, which is null if there is none. */
+  withCurrentOwner({ ownerId, ...key }: StoredKey): ListedKey {
+    if (ownerId === undefined) return key
+    return { ...key, owner: this.findById(ownerId)?.name.toLowerCase() ?? null }
   }
 
   /** Changes a user's type and name in place, so that it keeps its ID and its sessions. */

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { SimulatedHsm } from './hsm.js'
-import { type ListedKey, MAX_SHARED_USERS } from './key.js'
+import { type ListedKey, MAX_SHARED_USERS, type StoredKey } from './key.js'
 import type { KeyRequest } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import { isAdmin, type Session } from './user.js'
@@ -30,7 +30,7 @@ function handleAsCryptoUser(
   if (request.op === 'describe-keys') return describeKeys(hsm, name, request.references)
   if (request.op === 'create-key') return putKey(hsm, request.key)
 
-  const key = hsm.keys.get(request.reference)
+  const key = findKey(hsm, request.reference)
   if (!key || !isVisible(key, name)) return refused(STATUS.noSuchKey)
   if (key.owner !== name) return refused(STATUS.notOwner)
   if (request.op === 'delete-key') {
@@ -55,7 +55,12 @@ export function removeShares({ keys }: SimulatedHsm, name: string): void {
   for (const key of keys.values()) keys.set(key.reference, withoutShare(key, name.toLowerCase()))
 }
 
-function withoutShare(key: ListedKey, name: string): ListedKey {
+function findKey(hsm: SimulatedHsm, reference: string): ListedKey | undefined {
+  const key = hsm.keys.get(reference)
+  return key && hsm.withCurrentOwner(key)
+}
+
+function withoutShare(key: StoredKey, name: string): StoredKey {
   return {
     ...key,
     sharedWith: key.sharedWith.filter((user) => user !== name),
@@ -72,9 +77,11 @@ function toMatcher(condition: string): (key: ListedKey) => boolean {
   return ({ reference }) => BigInt(reference) === BigInt(condition.replace('key-reference=', ''))
 }
 
-function keysMatching({ keys }: SimulatedHsm, filter: readonly string[]): ListedKey[] {
+function keysMatching(hsm: SimulatedHsm, filter: readonly string[]): ListedKey[] {
   const matchers = filter.map(toMatcher)
-  return [...keys.values()].filter((key) => matchers.every((matches) => matches(key)))
+  return [...hsm.keys.values()]
+    .filter((key) => matchers.every((matches) => matches(key)))
+    .map((key) => hsm.withCurrentOwner(key))
 }
 
 function listKeys(
@@ -104,12 +111,13 @@ function extractKeys(
 
 /**
  * Stores a key at the destination of `key replicate`. A key that is there already keeps its shares.
+ * Assumed: the copy replaces one that belongs to its owner's former ID.
  */
 function insertKey(hsm: SimulatedHsm, { user }: Session, key: ListedKey): HsmReply {
   if (user?.name.toLowerCase() !== key.owner && !isAdmin(user)) return refused(STATUS.notOwner)
   if (!hsm.find({ type: 'CU', name: key.owner ?? '' })) return refused(STATUS.noSuchUser)
-  const existing = hsm.keys.get(key.reference)
-  if (existing === undefined) return putKey(hsm, key)
+  const existing = findKey(hsm, key.reference)
+  if (existing?.owner !== key.owner) return putKey(hsm, key)
   return isDeepStrictEqual(existing.attributes, key.attributes) ? OK : refused(STATUS.invalidInput)
 }
 
@@ -119,7 +127,7 @@ function describeKeys(
   references: readonly string[],
 ): HsmReply<{ keys: ListedKey[] }> {
   const keys = references
-    .flatMap((reference) => hsm.keys.get(reference) ?? [])
+    .flatMap((reference) => findKey(hsm, reference) ?? [])
     .filter((key) => isVisible(key, name))
     .map((key) =>
       key.owner === name || hsm.rules.sharedUserSeesUsers

@@ -50,6 +50,7 @@ export const HARMLESS: readonly Variant[] = [
       tokenSeconds: 100,
       tokenLimit: 'per-user',
       addedHsmUsers: 'original',
+      keyOwnerMatches: 'name',
       sharedUserSeesUsers: false,
       promotedListedMs: 60_000,
       provisionMs: 360_000,

@@ -131,6 +131,18 @@ test('a share that fails on one HSM is inconsistent until it is repeated, and an
 })
 
 test.each([
+  ['id', ['signing-public']],
+  ['name', ['signing-public', 'signing']],
+])('with keyOwnerMatches %s, an owner that is created again sees %j', async (keyOwnerMatches, labels) => {
+  sim = await simulate(fleetWith([SIGNING], { keyOwnerMatches }))
+  await sim.fault('missing-user', '--user', 'CU:app_crypto', '--cluster', A)
+  const create = `user create --username app_crypto --role crypto-user --password ${PASSWORDS.app_crypto} --cluster-id ${A}`
+  await runProgram(sim.ready.cloudhsmCli, create.split(' '), ADMIN)
+  expect(await listLabels('app_crypto')).toEqual(labels)
+  expect(await listLabels('app_crypto', B)).toEqual(['signing-public', 'signing'])
+})
+
+test.each([
   [true, 1],
   [false, 0],
 ])('with sharedUserSeesUsers %s, a shared user sees %i owner', async (sharedUserSeesUsers, owners) => {
