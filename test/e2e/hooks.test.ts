@@ -8,11 +8,12 @@ import { startLockstepInTerminal } from './terminal.js'
 
 const DELIVER = 'lockstep password get --to file:$LOCKSTEP_REGION.password'
 
-/** The variable that makes a `hook-timeout` of seven minutes expire at once. */
-const EXPIRED_HOOK_TIMEOUT = {
-  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(`
+/** Returns the variable that makes a time limit of this many minutes expire at once. */
+function expiringAtOnce(minutes: number): { NODE_OPTIONS: string } {
+  const code = `
     const { timeout } = AbortSignal
-    AbortSignal.timeout = (ms) => (ms === 7 * 60_000 ? AbortSignal.abort() : timeout(ms))`)}`,
+    AbortSignal.timeout = (ms) => (ms === ${minutes} * 60_000 ? AbortSignal.abort() : timeout(ms))`
+  return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(code)}` }
 }
 
 afterAll(runUtilitiesInProcess())
@@ -84,11 +85,30 @@ test.each([
     'before-change': 'true',
     'after-change': 'true',
   })
-  const host = workspace.host(EXPIRED_HOOK_TIMEOUT)
+  const host = workspace.host(expiringAtOnce(7))
   const screen = startLockstepInTerminal(ROTATE.split(' '), host, line)
   await screen.ended
   expect(screen.text().includes('exceeded its hook-timeout')).toBe(password === 'old')
   expect((await workspace.passwords()).hsms).toEqual([password, password])
+})
+
+test("a password's command is ended after two minutes if there is no terminal", async () => {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
+    'admin-password': 'command:tail -f /dev/null | cat',
+  })
+  const options = { detached: true, env: expiringAtOnce(2) }
+  const { exitCode, stderr } = await workspace.start(ROTATE, options).ended
+  expect(exitCode).toBe(3)
+  expect(stderr).toContain("didn't end within 2")
+  expect((await workspace.passwords()).hsms).toEqual(['old', 'old'])
+})
+
+test("a password's command has no time limit in a terminal, where it may ask a person", async () => {
+  await using workspace = await Workspace.open('cloudhsm-cli', {
+    'admin-password': 'command:printenv ADMIN',
+  })
+  const screen = startLockstepInTerminal(ROTATE.split(' '), workspace.host(expiringAtOnce(2)))
+  expect(await screen.ended).toBe(0)
 })
 
 test("a person's hook can ask on the terminal, although lockstep's output goes to a pipe", async () => {

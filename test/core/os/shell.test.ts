@@ -15,6 +15,15 @@ describe('shell', () => {
     expect(await readFile(join(cwd, 'end'), 'utf8')).toBe('0\n')
   })
 
+  test.each([
+    ['staging', 'staging unset'],
+    ['', ' production'],
+  ])('with AWS_PROFILE="%s", a command has the profiles "%s"', async (AWS_PROFILE, profiles) => {
+    const variables = { AWS_PROFILE, AWS_DEFAULT_PROFILE: 'production' }
+    const command = 'echo "$AWS_PROFILE $(printenv AWS_DEFAULT_PROFILE || echo unset)"'
+    expect(String((await runShell(command, { variables })).output)).toBe(`${profiles}\n`)
+  })
+
   test('a command can open its three streams by their paths', async () => {
     const command = 'cat /dev/stdin > /dev/stdout && echo problem > /dev/stderr'
     const input = Buffer.from([0, 255, 10, 10])
