@@ -102,6 +102,46 @@ describe('logins', () => {
     )
   })
 
+  test.each([
+    ['that it has yet to reach', EU],
+    ['whose after-change it runs', US],
+  ])('a run that hangs hides no locked user in a Region %s', async (_, region) => {
+    const keys = [{ label: 'signing', owner: USER }]
+    const world = await rotatedWorld({ alternate: true, hooks: 'only-after', keys })
+    world.calls.at({ name: 'after-change', region: US }, 'suspend')
+    await world.startChange('rotate').stopped()
+    expect(await check(world)).toMatchObject({ needsAttention: false })
+    world.hsms.lock(world.published(region)[0]?.user.name ?? '', region)
+    world.calls.all.length = 0
+    const result = await check(world)
+    expect(summary(result)).toContain(`error LOGIN_REFUSED ${region}`)
+    expect(result.regions.find((one) => one.region === region)?.works).toBe(false)
+    expect(result.needsAttention).toBe(true)
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
+  })
+
+  test.each<[string, (world: World) => void]>([
+    ['has one verified HSM left', (world) => world.hsms.remove(world.hsms.in(B)[0]?.hsmId ?? '')],
+    [
+      'has two HSMs, which are both new',
+      (world) => {
+        for (const { hsmId } of world.hsms.in(B)) {
+          world.hsms.add(B)
+          world.hsms.remove(hsmId)
+        }
+      },
+    ],
+  ])('a locked user is found while AWS adds an HSM to a started cluster that %s', async (_, replace) => {
+    const world = await rotatedWorld(COLD_CLUSTER)
+    await world.run((family) =>
+      failOverOne(family, { lost: [US], start: [EU], confirm: world.confirm }),
+    )
+    replace(world)
+    world.hsms.lock(USER, EU)
+    world.hsms.add(B, 'CREATE_IN_PROGRESS')
+    expect(worksByRegion(await check(world))).toEqual([null, false])
+  })
+
   test("a check makes no login where it couldn't write a refusal", async () => {
     const world = await rotatedWorld()
     world.calls.at({ name: 'PutSecretValue', region: EU }, 'deny', 'always')
