@@ -47,6 +47,7 @@ test('the history says whether a password was generated or given', async () => {
     'rotation to a generated password, done',
     'rotation to a given password, done',
   ])
+  world.hsms.setPassword(USER, FIRST_PASSWORD, US)
   await world.change('repair', {
     currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }],
     pauseBefore: EU,
