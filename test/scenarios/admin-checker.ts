@@ -37,8 +37,10 @@ export class AdminChecker {
   onHsmAdded(newHsm: PlacedHsm): void {
     this.#addedAt.set(newHsm, this.world.time.now())
     const [first = newHsm] = this.world.hsms.in(newHsm.clusterId)
-    if (!ADMINS.every((name) => isSameHash(hashOf(first, name), hashOf(newHsm, name))))
-      this.#outdatedHsms.add(newHsm)
+    const isLikeFirst = ADMINS.every((name) =>
+      isSameHash(hashOf(first, name), hashOf(newHsm, name)),
+    )
+    if (!isLikeFirst || this.#outdatedHsms.has(first)) this.#outdatedHsms.add(newHsm)
   }
 
   /** Checks a call about an admin, `admin-state` or the admin's secret, right after its effect. */

@@ -210,8 +210,8 @@ function toCommandLine(
   const adminPasswords = valuesOf('admin-password').filter(
     (value) => !restored.some((clusterId) => value.startsWith(clusterId)),
   )
-  // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error
-  // names.
+  // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry instead of typing
+  // a password.
   const wasStranded =
     scenario.checker.admins.hasHadOutdatedHsm &&
     adminPasswords.some((value) => value.startsWith('cluster-'))
