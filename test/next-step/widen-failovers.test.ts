@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals'
+import { describe, expect, test } from '@jest/globals'
 import { checkFamilies } from '../../src/check/check-family.js'
 import type { RegionName } from '../../src/core/ids.js'
 import { commandsAsText } from '../../src/core/steps/command.js'
@@ -9,8 +9,10 @@ import type { Families } from '../../src/family/context/families.js'
 import { syncKeys } from '../../src/key-sync/sync-keys.js'
 import { rotateAll } from '../../src/rotation/rotate-all.js'
 import { readStatusReport } from '../../src/status/status-report.js'
+import { commandsIn } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
-import { AP, EU, US } from '../world/layout.js'
+import type { Call, Fault } from '../world/calls.js'
+import { A, AP, B, EU, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 
 const EVERYWHERE = [0, 1, 2]
@@ -80,6 +82,42 @@ test("a failover that is narrowed to one family names only that family's Regions
   world.hsms.lock('a', US)
   const request = { lost: [EU, AP], all: true, confirm: decline }
   expect(await failoversOf((families) => failOver(families, request))).toEqual([`a --lost ${EU}`])
+})
+
+describe("if one family's HSMs fall silent during a rotation of all", () => {
+  /** Rotates `a` and `b`, and cuts these clusters off at the `before-change` of `b`. */
+  async function failoversAfter(silent: readonly string[], alsoDo?: Fault): Promise<string[]> {
+    const layout = { hooks: true, settings: { stages: [[US], [EU]] } }
+    const { world, run, open } = manyFamilies({ a: [0, 4], b: [1, 4] }, layout)
+    await run()
+    const isOfSecond = () => world.state(US, 'b')?.changing
+    function cutOff(call: Call): void {
+      if (!isOfSecond()) return
+      for (const clusterId of silent) world.hsms.setReachable(clusterId, false)
+      call.fault = alsoDo
+    }
+    world.calls.at({ name: 'before-change', region: US }, cutOff, 'always')
+    const results = await world.run(async (family) =>
+      rotateAll(await open(family, ['a', 'b'], undefined, { isWholeFile: true }), {
+        confirm: world.confirm,
+      }),
+    )
+    return results
+      .flatMap(({ next }) => commandsIn(next))
+      .filter((line) => line.includes('failover'))
+  }
+
+  test("the step names that family, if another's HSMs answer there", async () => {
+    expect(await failoversAfter([B])).toEqual([`lockstep dr failover b --lost ${US}`])
+  })
+
+  test('it does so too if a hook has failed first', async () => {
+    expect(await failoversAfter([B], 'partial')).toEqual([`lockstep dr failover b --lost ${US}`])
+  })
+
+  test("the step is for all families, if the others' HSMs are silent too", async () => {
+    expect(await failoversAfter([A, B])).toEqual([`lockstep dr failover --all --lost ${US}`])
+  })
 })
 
 /** Creates and rotates families. Their clusters 0, 1 and 2 are in `US`, `EU` and `AP`. */
