@@ -117,7 +117,7 @@ export type Precondition =
   | 'other-run-ended-or-killed'
   | 'rotate-again'
   | 'rotate-after-switch'
-  | Named<'regions-usable' | 'applications-moved'>
+  | Named<'regions-usable' | 'applications-moved' | 'keys-found'>
   | Named<'keys-by-hand'>
   | Verbatim
 
@@ -211,6 +211,8 @@ function formatPrecondition(precondition: Exclude<Precondition, 'traffic-back'>)
       return `First make sure that no application still reads ${names}.`
     case 'keys-by-hand':
       return formatReason(precondition)
+    case 'keys-found':
+      return `First make sure that applications in ${names} find their keys.`
     case 'regions-usable':
       return `Wait until you can use ${names} again.`
   }

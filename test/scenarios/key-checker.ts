@@ -22,6 +22,8 @@ export class KeyChecker {
   readonly #visibleKeys = new Map<StartedCommand, Snapshot>()
   /** What the applications' user saw when each run last set the next user's password. */
   readonly #neededKeys = new Map<StartedCommand, Snapshot>()
+  /** The keys that each run has left without their owner, by creating that user under another ID. */
+  readonly #orphans = new Map<StartedCommand, Snapshot>()
   /** The class and label of the keys that an exception has allowed a cluster to have twice. */
   readonly #allowedDuplicates = new Set<string>()
   /** Each Region's lease holder after the last write there. */
@@ -47,7 +49,9 @@ export class KeyChecker {
       // Exception "inactive-keys": without the inactive user's password, the keys that only it sees
       // are unknown.
       const names = namesWithPassword(this.world, hsm)
-      return [hsm, keysSeenBy(names, hsm)] as const
+      // Every user sees a public key whose owner is gone, but it's no longer the family's.
+      const keys = keysSeenBy(names, hsm).filter((key) => !isPublic(key) || hasOwner(hsm, key))
+      return [hsm, keys] as const
     })
     this.#visibleKeys.set(run, new Map(visible))
   }
@@ -60,6 +64,8 @@ export class KeyChecker {
       this.fail('of the command', `run ${pid} is a sync, and changes more than keys by ${name}`)
     if (name === 'replicateKey') this.#onKeyReplicated(call, run)
     if (name === 'after-change' && run.command === 'failback') this.#requireKeysAtStart(call, run)
+    if (name === 'createUser' && call.outcome === 'done') this.#recordOrphans(call, run)
+    if (name === 'before-change') this.#requireKeysBeforeStop(call, run)
     if (name === 'shareKey' && !(alternate && users.some((familyUser) => familyUser.name === user)))
       this.fail(6, `run ${pid} shares a key with ${user}`)
     if (alternate && HSM_WRITES.includes(name) && !isAdminName(user))
@@ -73,6 +79,35 @@ export class KeyChecker {
   /** Checks that every cluster has the keys when a failback ends the outage (promise 12). */
   onOutageEnd(run: StartedCommand): void {
     for (const hsm of this.#visibleKeys.get(run)?.keys() ?? []) this.#requireAllKeys(run, hsm)
+  }
+
+  #recordOrphans({ clusterId, user }: Call, run: StartedCommand): void {
+    const orphans: Snapshot = this.#orphans.get(run) ?? new Map()
+    this.#orphans.set(run, orphans)
+    for (const placed of this.world.hsms.in(clusterId)) {
+      const keys = [...placed.hsm.keys.values()].filter(
+        (key) => key.owner === user && !isPublic(key) && !hasOwner(placed, key),
+      )
+      orphans.set(placed, [...(orphans.get(placed) ?? []), ...keys])
+    }
+  }
+
+  /** Checks that a run stops no working Region that has keys which a new user lacks (promise 9). */
+  #requireKeysBeforeStop({ region = '', pid }: Call, run: StartedCommand): void {
+    const { world } = this
+    if (world.settings.alternate || run.command === 'failback' || run.command === 'failover') return
+    if (!world.acceptsPublished(region)) return
+    const here = world.hsms
+      .in(region)
+      .flatMap((placed) => keysSeenBy(this.#publishedNames(region), placed))
+    for (const [placed, orphans] of this.#orphans.get(run) ?? []) {
+      const lost = orphans.find((key) => here.some(({ reference }) => reference === key.reference))
+      if (lost && placed.region !== region && !this.wasExcusedDuring(run, placed))
+        this.fail(
+          9,
+          `run ${pid} stops ${region}, although ${placed.hsmId} has lost ${nameOf(lost)}`,
+        )
+    }
   }
 
   /** Checks that a returning Region has its keys when a hook starts its applications. */
@@ -150,7 +185,7 @@ export class KeyChecker {
     const keys =
       isUsable && !this.wasExcusedDuring(run, placed)
         ? keysSeenBy(this.#activeNames(placed.region), placed)
-        : [...placed.hsm.keys.values()]
+        : [...placed.hsm.keys.values()].filter((key) => hasOwner(placed, key))
     if (!this.world.hsms.all.includes(placed) || keys.some((key) => key.reference === reference))
       return
     // Exception "hidden-owner": a listing leaves out an HSM that has refused the login.
@@ -266,11 +301,25 @@ export function namesWithPassword(world: World, hsm: PlacedHsm): string[] {
 
 /** Returns the keys of an HSM that any of these users owns or shares, and all public keys. */
 export function keysSeenBy(names: readonly string[], { hsm }: PlacedHsm): ListedKey[] {
-  return [...hsm.keys.values()].filter(({ owner, sharedWith, attributes }) =>
-    names.some(
-      (name) => name === owner || sharedWith.includes(name) || attributes['class'] === 'public-key',
-    ),
+  return [...hsm.keys.values()].filter((key) => isVisible(names, hsm.withCurrentOwner(key)))
+}
+
+function isVisible(
+  names: readonly string[],
+  { owner, sharedWith, attributes }: ListedKey,
+): boolean {
+  return names.some(
+    (name) => name === owner || sharedWith.includes(name) || attributes['class'] === 'public-key',
   )
+}
+
+function isPublic({ attributes }: ListedKey): boolean {
+  return attributes['class'] === 'public-key'
+}
+
+/** Tells whether a key still belongs to its user, who may have been created again under another ID. */
+function hasOwner({ hsm }: PlacedHsm, key: ListedKey): boolean {
+  return hsm.withCurrentOwner(key).owner === key.owner
 }
 
 /** Tells whether two different keys have the same class and label. */

@@ -23,6 +23,10 @@ import { formatKey } from './keys.js'
 export const COPY_BY_HAND_REMEDY =
   'Compare the keys in CloudHSM CLI. As their owner, copy those that you need, and delete those that are meant to be gone.'
 
+/** The remedy for a user whose ID differs between the HSMs of a cluster. */
+export const ONE_ID_REMEDY =
+  'Give the user one ID: see "A re-created user may lose its keys" in docs/troubleshooting.md.'
+
 /** The remedy for keys whose copy an HSM has refused. */
 export const CHECK_KEY_USERS_REMEDY = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`
 
@@ -61,9 +65,7 @@ export function reportSeveralIds(
       `${user.name} has different IDs on the HSMs of ${formatCluster(cluster)}`,
       'Keys belong to one ID, so applications find them on only some HSMs.',
     )
-    const remedy =
-      'Give the user one ID: see "A re-created user may lose its keys" in docs/troubleshooting.md.'
-    findings.add('error', 'KEYS_MISSING', message, remedy)
+    findings.add('error', 'KEYS_MISSING', message, ONE_ID_REMEDY)
   }
   return split.length > 0
 }
@@ -129,6 +131,6 @@ function reportPartial(findings: Findings, { to }: KeyGap, keys: readonly TokenK
     'error',
     'KEYS_MISSING',
     new Message(headline, keysDetail(keys)),
-    'AWS synchronizes the keys of a cluster, so check again later. If they stay missing, they may be shared on only some HSMs. Then share them in CloudHSM CLI, as their owner.',
+    'AWS synchronizes the keys of a cluster, so check again later. If they stay missing, they may be shared on only some HSMs. Then share them in CloudHSM CLI, as their owner. If their owner was created again on an HSM, see "A re-created user may lose its keys" in docs/troubleshooting.md.',
   )
 }

@@ -65,7 +65,7 @@ export async function retryWrite(
   await retryPublished(write)
   // The target may have the password although the write failed: an application that is logged in
   // blocks even a write that would change nothing.
-  if (probablyHasPassword(write) && (await verifyPassword(write, 'accepted')) === null) {
+  if (probablyHasPassword(write, failure) && (await verifyPassword(write, 'accepted')) === null) {
     if (isRefusedAsLoggedIn(failure) && policy.warnsOfLogin) warnIfNotStopped(write)
     return 'accepted'
   }
@@ -90,9 +90,14 @@ async function retryPublished({ guard, goal, cluster, target, credential }: Writ
  * Tells whether a target probably has this password, so that a login is worth trying after a
  * failed write. Any other login would probably fail, and repeated runs would lock the user.
  */
-function probablyHasPassword({ goal, cluster, target, credential }: Write): boolean {
+function probablyHasPassword(write: Write, failure: WriteFailure): boolean {
+  const { createdUsers, goal, cluster, target, credential } = write
   const { published, stateBefore } = goal
-  if (hasRefused(cluster, credential, target)) return false
+  // A refusal from before a copy was that of a missing user, and applications have logged in since.
+  const isCopyInUse =
+    isRefusedAsLoggedIn(failure) &&
+    createdUsers.attemptOf(cluster.clusterId, credential.user) === 'copied'
+  if (hasRefused(cluster, credential, target) && !isCopyInUse) return false
   return (
     includesCredential(published, credential) ||
     wasVerified(stateBefore, cluster.clusterId, credential) ||

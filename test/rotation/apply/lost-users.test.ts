@@ -6,7 +6,7 @@ import type { CommandResult } from '../../../src/family/results/command-result.j
 import { rotateIfDue } from '../../../src/rotation/schedule.js'
 import { commandsIn } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
-import { ADMIN, AP, B, C, EU, type Layout, US, USER } from '../../world/layout.js'
+import { ADMIN, ADMIN_SECRET, AP, B, C, EU, type Layout, US, USER } from '../../world/layout.js'
 import { failBackOne, failOverOne } from '../../world/recovery.js'
 import { MemorySession } from '../../world/session.js'
 import { rotatedWorld, World } from '../../world/world.js'
@@ -154,6 +154,20 @@ describe.each(UTILITIES)('with %s, a user that a whole cluster has lost is copie
     expect(hasSpread).toBe(false)
   })
 
+  test.each([
+    ['refuses', false],
+    ['has refused', true],
+  ])('from the second clone, if the first %s the admin', async (_, isKnown) => {
+    const clusters = [US_CLUSTER, EU_CLUSTER, { region: AP, hsms: 2 }]
+    const world = await rotatedWorld({ ...CMU, utility, clusters })
+    world.hsms.setPassword(ADMIN, new Secret('of-the-backup'), EU)
+    if (isKnown) await world.run((family) => checkFamily(family, { adminLogin: true }))
+    await failOverFromSource(world)
+    world.hsms.deleteUser(USER, US)
+    expect(summarize(world, await failBack(world))).toEqual(COPIED)
+    expect(world.calls.matching({ name: 'login', user: ADMIN, region: EU })).toHaveLength(1)
+  })
+
   test("although the clone's AWS stops answering while applications are stopped", async () => {
     const world = await lostIn(EU, { utility })
     world.calls.at({ name: 'before-change' }, () => world.cloud.unreachable.add(US))
@@ -231,6 +245,14 @@ describe.each(UTILITIES)('with %s, a lost user is created, and its Region runs',
     expect((await failBack(world)).isOver).toBe(true)
     expectCreatedIn(world, US)
     expect(world.calls.matching({ name: 'login', user: ADMIN, region: EU })).toHaveLength(1)
+  })
+
+  test("if the admin's password of such a clone may not be read", async () => {
+    const world = await lostIn(US, { utility })
+    await failOverFromSource(world)
+    world.calls.at({ name: 'GetSecretValue', secret: ADMIN_SECRET, region: EU }, 'deny', 'always')
+    expect((await failBack(world)).isOver).toBe(true)
+    expectCreatedIn(world, US)
   })
 
   test('by a failover whose only clone is lost', async () => {
@@ -344,6 +366,7 @@ describe('with CMU and a quorum, a user that one HSM has lost', () => {
     })
     const result = await world.change('repair')
     expect(summarize(world, result)).toMatchObject({ outcome: 'partial', ids: 2, works: true })
+    expect(summarize(world, result).planned).toEqual(['create-without-keys'])
     expect(JSON.stringify(world.events)).toContain("couldn't copy a lost user")
   })
 
@@ -466,4 +489,31 @@ test.each([
   for (let count = 0; count < rotations; count++) await world.change('rotate')
   for (const region of lacking) world.hsms.deleteUser(BATCH, region)
   expect(summarize(world, await world.change('rotate')).planned).toEqual(planned)
+})
+
+test('a plan promises no copy from the only clone, if that has refused the admin', async () => {
+  const world = await rotatedWorld(CMU)
+  world.hsms.setPassword(ADMIN, new Secret('of-the-backup'), EU)
+  await world.run((family) => checkFamily(family, { adminLogin: true }))
+  await failOverFromSource(world)
+  world.hsms.deleteUser(USER, US)
+  expect(summarize(world, await failBack(world)).planned).toEqual(['create-without-keys'])
+})
+
+describe.each(
+  UTILITIES,
+)('with %s, applications that log in at once block no failover', (utility) => {
+  test.each([
+    ['createUser', []],
+    ['replicate', [{ region: AP, hsms: 1 }]],
+  ])('after %s', async (name, third) => {
+    const clusters = [US_CLUSTER, { region: EU, hsms: 1 }, ...third]
+    const world = await lostIn(EU, { utility, clusters, hooks: false })
+    world.calls.onArrived = (call) => {
+      if (call.name === name) world.applications.start(EU, world.published(EU))
+    }
+    expect((await failOverFromSource(world)).error).toBeNull()
+    expect(world.state(EU)?.changing).toBeNull()
+    expect(world.applicationsWork(EU)).toBe(true)
+  })
 })
