@@ -1,20 +1,8 @@
-import type { AwsScope } from '../aws/aws.js'
-import { type Backup, describeBackups } from '../aws/cloudhsm.js'
-import { settleAll } from '../core/errors/errors.js'
+import { catchExpected, LockstepError, settleAll } from '../core/errors/errors.js'
 import { type Cluster, formatCluster } from '../core/model/cluster.js'
 import { formatDay } from '../core/text/format.js'
+import { fetchRestorePoint, type RestorePoint } from '../family/regions/backups.js'
 import type { RegionHealth } from './region-health.js'
-
-/** The newest backup that a cluster could start from. */
-export interface RestorePoint {
-  readonly scope: AwsScope
-  /**
-   * The cluster that would start. Undefined in a Region that has only copied backups, and no
-   * cluster.
-   */
-  readonly cluster: Cluster | undefined
-  readonly backup: Backup
-}
 
 /**
  * The age at which a backup counts as old: 90 days, since the runbook asks for quarterly checks.
@@ -39,17 +27,14 @@ async function findRestorePoint(
   cluster: Cluster | undefined,
 ): Promise<RestorePoint | null> {
   const { family, name, findings } = health
-  const { members } = family.settings
   const isCold = !cluster?.hsms.length
-  const scope =
-    members.find(({ clusterId }) => clusterId === cluster?.clusterId) ?? family.scopeOf(name)
-  const backups = await findings.catchAsFinding(
-    () => describeBackups(family.aws, scope),
-    isCold ? 'unknown' : 'note',
-  )
-  if (backups === null) return null
+  const point = await catchExpected(fetchRestorePoint(family, name, cluster))
+  if (point instanceof LockstepError) {
+    findings.addError(point, isCold ? 'unknown' : 'note')
+    return null
+  }
 
-  const backup = newestBackup(backups, cluster ? [cluster] : members)
+  const backup = point?.backup
   const where = cluster ? formatCluster(cluster) : name
   if (isCold && backup === undefined) {
     findings.add(
@@ -70,23 +55,5 @@ async function findRestorePoint(
       'See "Keep a cold Region up to date" in docs/drills.md.',
     )
   }
-  return backup ? { scope, cluster, backup } : null
-}
-
-/**
- * Returns the newest READY backup that one of `owners` could start from. A cluster starts from its
- * own last backup, or else from the backup that it was created from.
- * Source: AWS CloudHSM User Guide, `manage-backups`.
- */
-function newestBackup(
-  backups: readonly Backup[],
-  owners: readonly Partial<Pick<Cluster, 'clusterId' | 'sourceBackupId'>>[],
-): Backup | undefined {
-  return backups
-    .filter(({ state }) => state === 'READY')
-    .filter(({ clusterId, backupId }) =>
-      owners.some((owner) => owner.clusterId === clusterId || owner.sourceBackupId === backupId),
-    )
-    .sort((a, b) => (a.createdAt ?? '').localeCompare(b.createdAt ?? ''))
-    .at(-1)
+  return point
 }

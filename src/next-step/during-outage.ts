@@ -50,20 +50,23 @@ export function adviseFailback(inputs: AdviceInputs): ChangeAdvice {
 
 /**
  * Advises giving a cold cluster its HSMs: one that has only the first, or any if no cluster runs.
- * The last choice is a Region that has only backups. Returns null if there is nothing to start.
+ * The next choice is a Region that has only backups, and the last is one that has no backup. Returns
+ * null if there is nothing to start.
  */
-export function adviceForColdCluster({ family, skip, status }: AdviceInputs): Advice | null {
+export function adviceForColdCluster(inputs: AdviceInputs): Advice | null {
+  const { family, skip, status, withoutBackup = [] } = inputs
   const clusters = status.regions.flatMap(({ region, clusters }) =>
     clusters.map(({ role, hsms }) => ({ region, role, count: hsms.length })),
   )
   const isAllCold = skip.flagValues.length === 0 && clusters.every(({ count }) => count === 0)
-  const cluster = clusters.find(
+  const unstarted = clusters.filter(
     ({ role, count }) => role === 'cold' && count < DESIRED_HSMS && (count > 0 || isAllCold),
   )
-  const withBackups = family.settings.backupRegions.find(
+  const withBackups = family.settings.backupRegions.filter(
     ({ region }) => !skip.lost.includes(region),
   )
-  const chosen = cluster ?? (isColdOutside(status, skip.lost) ? withBackups : undefined)
+  const candidates = [...unstarted, ...(isColdOutside(status, skip.lost) ? withBackups : [])]
+  const chosen = candidates.find(({ region }) => !withoutBackup.includes(region)) ?? candidates[0]
   if (chosen === undefined) return null
   const start = [chosen.region]
   const startsLastRegion = isColdOutside(status, [...skip.lost, ...start])

@@ -46,6 +46,8 @@ export interface RunFacts {
   readonly except?: readonly string[]
   /** The values of `--restore` that a sync of the missing keys must repeat. */
   readonly restore?: readonly string[] | undefined
+  /** The cold Regions for which AWS has listed no backup to start from. */
+  readonly withoutBackup?: readonly RegionName[]
   /** Set if the screen is about something else, so that a rotation isn't worth a step. */
   readonly omitsRotation?: boolean
   /** Set if the command was a failover. */

@@ -11,10 +11,11 @@ import { Skip } from '../core/model/skip.js'
 import type { Step } from '../core/steps/step.js'
 import type { Families } from '../family/context/families.js'
 import type { FamilyContext } from '../family/context/family.js'
+import { findRegionsWithoutBackup } from '../family/regions/backups.js'
 import { type FamilySnapshot, readFamily } from '../family/regions/read-family.js'
 import { type RegionsByName, readableRegions } from '../family/regions/region.js'
 import type { ClusterStatus, Status } from '../family/regions/status.js'
-import { computeStatus } from '../family/regions/status.js'
+import { computeStatus, isColdOutside, regionsWhere } from '../family/regions/status.js'
 import { nextStep } from '../next-step/next-step.js'
 import { widenFailovers } from '../next-step/widen-failovers.js'
 
@@ -71,7 +72,15 @@ export async function readStatus(
   const snapshot = await readFamily(family, requestedSkip)
   const { skip } = snapshot
   const allRegions = await relistUnexpectedHsms(family, snapshot)
-  return { ...computeStatus(family, allRegions, skip), next: nextStep(family, allRegions, skip) }
+  const status = computeStatus(family, allRegions, skip)
+  // Only if no Region runs does the step choose a cold one to start.
+  const away = [
+    ...skip.regions,
+    ...regionsWhere(status, (condition) => condition === 'unreachable'),
+  ]
+  const candidates = isColdOutside(status, away) ? readableRegions(allRegions) : []
+  const withoutBackup = await findRegionsWithoutBackup(family, candidates)
+  return { ...status, next: nextStep(family, allRegions, skip, { withoutBackup }) }
 }
 
 /**

@@ -1,12 +1,13 @@
 import { expect, test } from '@jest/globals'
 import { renderResults } from '../../src/cli/views/command-result.js'
 import { failoverView } from '../../src/cli/views/failover.js'
+import { renderPlans } from '../../src/cli/views/plan.js'
 import { failBack } from '../../src/dr/failback/failback.js'
 import { failOver } from '../../src/dr/failover/failover.js'
-import type { FailoverRequest } from '../../src/dr/failover/family-failover.js'
+import type { FailoverRequest } from '../../src/dr/failover/failover-request.js'
 import type { PlanSummary } from '../../src/rotation/model/change.js'
 import { resumeAll } from '../../src/rotation/rotate-all.js'
-import { commandsIn, expectScreen } from '../assertions/screens.js'
+import { commandsIn, expectScreen, textOf } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
 import { AP, EU, type Layout, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
@@ -156,4 +157,22 @@ test("a failback doesn't end an outage that was declared again while a person re
     NAMES.map(() => 'IN_USE'),
   )
   expect(world.state(EU, 'a')?.outages.at(-1)?.ended).toBeNull()
+})
+
+test('the plan lists the HSMs of a shared cold cluster once', async () => {
+  const clusters = CLUSTERS.map((cluster) => ({ ...cluster, hsms: cluster.region === US ? 1 : 0 }))
+  const { failOverAll } = await rotatedFamilies(clusters)
+  let shown = ''
+  await failOverAll({
+    start: [EU, AP],
+    confirm: async (plans, starts = []) => {
+      shown = textOf(renderPlans(plans, starts))
+      return false
+    },
+  })
+  expect(shown.match(/^ *\w .*(create 2 HSMs|the same HSMs as a)/gm)).toEqual([
+    expect.stringMatching(/a .*create/),
+    expect.stringMatching(/b .*the same/),
+    expect.stringMatching(/c .*create/),
+  ])
 })

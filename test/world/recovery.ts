@@ -5,8 +5,8 @@ import {
   failBack,
 } from '../../src/dr/failback/failback.js'
 import { failOver } from '../../src/dr/failover/failover.js'
+import type { FailoverRequest } from '../../src/dr/failover/failover-request.js'
 import type { FailoverResult } from '../../src/dr/failover/failover-result.js'
-import type { FailoverRequest } from '../../src/dr/failover/family-failover.js'
 import { Families } from '../../src/family/context/families.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import { FailedResult } from '../../src/family/results/command-result.js'

@@ -12,8 +12,9 @@ import { FailedResult, toCommandResult } from '../../family/results/command-resu
 import { widenFailovers } from '../../next-step/widen-failovers.js'
 import { planBatch } from '../../rotation/batch-plan.js'
 import { type ClusterStartResult, startCluster } from './cold-start.js'
+import type { FailoverRequest } from './failover-request.js'
 import { concludeFailover, type FailoverResult } from './failover-result.js'
-import { type FailoverRequest, FamilyFailover } from './family-failover.js'
+import { FamilyFailover } from './family-failover.js'
 import { findLastRegion, requireStartable } from './start-plan.js'
 
 /**
@@ -30,11 +31,7 @@ export async function failOver(
   requireStartable(families, request.start ?? [])
   // Check all families first, so that repairing one can't delay the news that another works.
   const outcomes = await families.readEach(async (family, skip) =>
-    FamilyFailover.recordOutageAndCheck(
-      family,
-      await withLostRegions(family, skip, request),
-      request,
-    ),
+    FamilyFailover.begin(family, await withLostRegions(family, skip, request), request),
   )
   const runs = withoutErrors(outcomes.map(({ result }) => result))
   const isAnyLost = request.lost.length > 0 || runs.some(({ skip }) => skip.lost.length > 0)

@@ -1,4 +1,4 @@
-// The first step of a failover: it writes the outage into the state of each remaining Region.
+// Writes a failover's outage into the state of each remaining Region.
 
 import { fetchCallerLabel } from '../../aws/aws.js'
 import type { RegionCheckRequest } from '../../check/check-region.js'
@@ -10,7 +10,6 @@ import {
 } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Cluster } from '../../core/model/cluster.js'
-import type { Skip } from '../../core/model/skip.js'
 import { UntrustedText } from '../../core/text/printable.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import type { Outage } from '../../family/state/document.js'
@@ -27,11 +26,14 @@ import type { StoredState } from '../../family/state/stored-state.js'
 export type OutageWrite = 'written' | 'earlier-outage' | 'unanswered' | 'not-written'
 
 /** The result of one Region's write, with what that Region's check needn't ask for again. */
-interface OutageRecord extends Pick<RegionCheckRequest, 'listed' | 'stateError'> {
+export interface OutageRecord extends Pick<RegionCheckRequest, 'listed' | 'stateError'> {
   readonly write: OutageWrite
 }
 
-type NewOutage = Pick<Skip, 'lost'> & Pick<Outage, 'at' | 'reason'>
+interface NewOutage extends Pick<Outage, 'at' | 'reason'> {
+  /** Returns the Regions to record as lost, given the outage that is open in a state. */
+  lostIn(open: Outage | null): readonly RegionName[]
+}
 
 /**
  * Begins to write an open outage into these Regions' states, which puts scheduled jobs on hold. That
@@ -59,7 +61,7 @@ export function recordOutage(
 async function recordInRegion(
   family: FamilyContext,
   name: RegionName,
-  { lost, at, reason }: NewOutage,
+  { lostIn, at, reason }: NewOutage,
   listing: Promise<readonly Cluster[] | LockstepError>,
   allListed: Promise<unknown>,
 ): Promise<OutageRecord> {
@@ -83,7 +85,7 @@ async function recordInRegion(
   throwIfInterrupted(family.io.signal)
   const stateError = await catchExpected(
     state.updateWithoutLease((draft) => {
-      beginOutage(draft, lost, { at, reason, by: new UntrustedText(caller) })
+      beginOutage(draft, lostIn(openOutageOf(draft)), { at, reason, by: new UntrustedText(caller) })
       // A run that is changing this Region may have stopped it, so only a repair may take its lease.
       if (draft.changing === null) draft.lease = null
     }),

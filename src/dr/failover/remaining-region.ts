@@ -1,6 +1,5 @@
 // What a failover finds out about one Region that is neither lost nor skipped.
 
-import type { RestorePoint } from '../../check/backups.js'
 import { checkRegion, type RegionCheckRequest } from '../../check/check-region.js'
 import {
   checkedCondition,
@@ -14,6 +13,7 @@ import type { Step } from '../../core/steps/step.js'
 import type { FamilyContext } from '../../family/context/family.js'
 import { countKeys } from '../../family/keys/compare-keys.js'
 import { rememberKeys } from '../../family/keys/remember-keys.js'
+import type { RestorePoint } from '../../family/regions/backups.js'
 import type { Condition } from '../../family/regions/condition.js'
 import {
   CONDITIONS,

@@ -1,0 +1,113 @@
+// The first step of a failover: it records the outage, and checks each remaining Region.
+//
+// `--all --lost` gives every family the same list. If a family has lost more Regions than that, the
+// shorter list may be meant for the others, and those Regions were never failed back. So they stay lost
+// as long as the family works without them.
+
+import { checkedCondition } from '../../check/region-health.js'
+import { settleAll, throwIfInterrupted } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import { isoTime, withinMs } from '../../core/io/clock.js'
+import type { Skip } from '../../core/model/skip.js'
+import { formatList } from '../../core/text/format.js'
+import type { FamilyContext } from '../../family/context/family.js'
+import { includedRegions } from '../../family/settings/skip.js'
+import { type Outage, storedReason } from '../../family/state/document.js'
+import { currentOutage } from '../../family/state/outages.js'
+import type { FailoverRequest } from './failover-request.js'
+import { type OutageRecord, recordOutage } from './record-outage.js'
+import {
+  checkRemainingRegion,
+  summarizeRegion,
+  type TimedRegionHealth,
+} from './remaining-region.js'
+
+/**
+ * How long after a failover's start a Region's verdict may wait for the other Regions' states, which
+ * may still call it lost. Its own logins usually take longer.
+ */
+const OTHER_STATES_MS = 3_000
+
+/** What a failover knows of a family before it repairs or starts anything. */
+export interface FirstCheck {
+  /** The command's `skip`, together with the Regions that stay lost. */
+  readonly skip: Skip
+  /** How the outage's write has ended in each Region. Empty in a dry run, or if none is lost. */
+  readonly records: ReadonlyMap<RegionName, OutageRecord>
+  readonly checked: readonly TimedRegionHealth[]
+}
+
+/**
+ * Records the outage in every remaining Region, and checks it.
+ * @throws {LockstepError} `USAGE` if no Region is left, or `INTERRUPTED`
+ */
+export async function recordOutageAndCheck(
+  family: FamilyContext,
+  skip: Skip,
+  request: FailoverRequest,
+): Promise<FirstCheck> {
+  const { clock, io, settings, states } = family
+  const { lost } = skip
+  const { dryRun } = request
+  const isRecorded = lost.length > 0 && !dryRun
+  // With `--retry`, the repair tries a refused password again, so this check doesn't.
+  const retry = isRecorded && !request.retry ? 'stored-once' : false
+  const remaining = includedRegions(settings, skip)
+
+  function record(names: readonly RegionName[], lostIn: (open: Outage | null) => RegionName[]) {
+    const outage = { lostIn, at: isoTime(clock.now()), reason: storedReason(request.reason) }
+    return recordOutage(family, isRecorded ? names : [], outage)
+  }
+  function stillLostIn(open: Outage | null): RegionName[] {
+    const isShortened = request.all && lost.every((name) => open?.lost.includes(name))
+    if (!isShortened || lost.length === 0) return []
+    return remaining.filter((name) => open?.lost.includes(name) && !request.start?.includes(name))
+  }
+  function announce(health: TimedRegionHealth): void {
+    request.onRegion?.(summarizeRegion(health), settings.name)
+  }
+
+  const writes = record(remaining, (open) => [...lost, ...stillLostIn(open)])
+  const othersRead = request.all
+    ? withinMs(clock, OTHER_STATES_MS, Promise.allSettled(writes.values()))
+    : null
+  const withheld: TimedRegionHealth[] = []
+  const checked = await settleAll(
+    remaining.map(async (name) => {
+      const options = { ...(await writes.get(name)), retry, skip, dryRun } as const
+      const health = await checkRemainingRegion(family, name, options)
+      await othersRead
+      throwIfInterrupted(io.signal)
+      if (stillLostIn(currentOutage(states.lastSeen())).includes(name)) withheld.push(health)
+      else announce(health)
+      return health
+    }),
+  )
+
+  const records = await settleRecords(writes)
+  const stillLost = stillLostIn(currentOutage(states.lastSeen()))
+  if (stillLost.length === 0) return { skip, records, checked }
+  const others = checked.filter(({ name }) => !stillLost.includes(name))
+  if (others.some((health) => checkedCondition(health) === 'works')) {
+    const message = `Send no traffic of ${settings.name} to ${formatList(stillLost, 'or')}, which stays lost until a failback. To change that, name the family instead of --all.`
+    io.report({ type: 'warning', message })
+    for (const name of stillLost) records.delete(name)
+    const wider = skip.withRegions(stillLost).withLost([...lost, ...stillLost])
+    return { skip: wider, records, checked: others }
+  }
+
+  // The family works nowhere else, so the Regions that have kept the longer list get the shorter one.
+  withheld.forEach(announce)
+  const outdated = others.flatMap(({ name }) =>
+    records.get(name)?.write === 'written' ? name : [],
+  )
+  const rewritten = await settleRecords(record(outdated, () => [...lost]))
+  return { skip, records: new Map([...records, ...rewritten]), checked }
+}
+
+async function settleRecords(
+  writes: ReadonlyMap<RegionName, Promise<OutageRecord>>,
+): Promise<Map<RegionName, OutageRecord>> {
+  const entries = [...writes].map(async ([name, write]) => [name, await write] as const)
+  return new Map(await settleAll(entries))
+}
