@@ -1,5 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamilies } from '../../src/check/check-family.js'
+import { changeView } from '../../src/cli/views/change-result.js'
+import { renderResults } from '../../src/cli/views/command-result.js'
 import type { RegionName } from '../../src/core/ids.js'
 import { commandsAsText } from '../../src/core/steps/command.js'
 import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
@@ -12,7 +14,7 @@ import { readStatusReport } from '../../src/status/status-report.js'
 import { commandsIn } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
 import type { Call, Fault } from '../world/calls.js'
-import { A, AP, B, EU, US } from '../world/layout.js'
+import { A, AP, B, C, EU, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 
 const EVERYWHERE = [0, 1, 2]
@@ -85,10 +87,10 @@ test("a failover that is narrowed to one family names only that family's Regions
 })
 
 describe("if one family's HSMs fall silent during a rotation of all", () => {
-  /** Rotates `a` and `b`, and cuts these clusters off at the `before-change` of `b`. */
+  /** Rotates three families, and cuts these clusters off at the `before-change` of the last, `b`. */
   async function failoversAfter(silent: readonly string[], alsoDo?: Fault): Promise<string[]> {
     const layout = { hooks: true, settings: { stages: [[US], [EU]] } }
-    const { world, run, open } = manyFamilies({ a: [0, 4], b: [1, 4] }, layout)
+    const { world, run, open } = manyFamilies({ a: [0, 4], c: [2, 4], b: [1, 4] }, layout)
     await run()
     const isOfSecond = () => world.state(US, 'b')?.changing
     function cutOff(call: Call): void {
@@ -98,13 +100,13 @@ describe("if one family's HSMs fall silent during a rotation of all", () => {
     }
     world.calls.at({ name: 'before-change', region: US }, cutOff, 'always')
     const results = await world.run(async (family) =>
-      rotateAll(await open(family, ['a', 'b'], undefined, { isWholeFile: true }), {
+      rotateAll(await open(family, ['a', 'c', 'b'], undefined, { isWholeFile: true }), {
         confirm: world.confirm,
       }),
     )
-    return results
-      .flatMap(({ next }) => commandsIn(next))
-      .filter((line) => line.includes('failover'))
+    return commandsIn(renderResults(results, changeView())).filter((line) =>
+      line.includes('failover'),
+    )
   }
 
   test("the step names that family, if another's HSMs answer there", async () => {
@@ -116,7 +118,13 @@ describe("if one family's HSMs fall silent during a rotation of all", () => {
   })
 
   test("the step is for all families, if the others' HSMs are silent too", async () => {
-    expect(await failoversAfter([A, B])).toEqual([`lockstep dr failover --all --lost ${US}`])
+    expect(await failoversAfter([A, B, C])).toEqual([`lockstep dr failover --all --lost ${US}`])
+  })
+
+  test('a family that has had its turn gets a step too, if its HSMs are silent', async () => {
+    expect(await failoversAfter([A, B])).toEqual(
+      ['b', 'a'].map((name) => `lockstep dr failover ${name} --lost ${US}`),
+    )
   })
 })
 

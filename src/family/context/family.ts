@@ -215,13 +215,6 @@ export class FamilyContext {
     return [...this.listings.values()].flat()
   }
 
-  /** Returns those of `seenClusters` that belong to the family. */
-  seenMembers(): readonly Cluster[] {
-    return this.seenClusters().filter((seen) =>
-      this.settings.members.some(({ clusterId }) => clusterId === seen.clusterId),
-    )
-  }
-
   /**
    * Opens a client for the utility that fits these clusters. If the utility isn't installed, the
    * error comes only when the first session starts.

@@ -34,12 +34,13 @@ interface ClusterKeys extends ClusterLogin {
 }
 
 /**
- * Returns the working Regions among these that must not stop while a user that the run has added lacks
- * keys. A failback waits for keys by itself, and `alternate` stops no Region that works.
+ * Tells whether only a person may resume a run that has paused. The next run won't know that a user is
+ * new, and would stop the remaining Regions without comparing its keys.
  */
-export function regionsWaitingForKeys(run: Run, goals: readonly RegionGoal[]): RegionGoal[] {
-  if (run.createdUsers.isEmpty || run.kind.rejoin || run.family.settings.alternate) return []
-  return goals.filter((goal) => stopsWorkingRegion(goal) && !run.progress.ended.includes(goal))
+export function needsPersonAfter(run: Run, pause: LockstepError | null): boolean {
+  const remaining = run.stages.flat().filter(({ region }) => !run.progress.begun.has(region.name))
+  const isInDoubt = pause?.code === 'KEYS_MISSING' || run.createdUsers.isAnyUnchecked
+  return isInDoubt && regionsWaitingForKeys(run, remaining).length > 0
 }
 
 /**
@@ -58,6 +59,7 @@ export async function requireKeysBeforeStop(run: Run, goals: readonly RegionGoal
   await checkKeysOfNewUsers(run, toStop)
   await checkUserIds(run, progress.ended)
   const finding = [...createdUsers.findings(), ...progress.findings].find(isAboutKeys)
+  createdUsers.isAnyUnchecked = finding !== undefined
   if (finding === undefined) return
   const headline = `lockstep didn't stop ${formatList(regionNames(toStop))}, since applications in ${finding.region} may lack their keys`
   throw new LockstepError(
@@ -125,6 +127,15 @@ export async function checkUserIds(
     }
     progress.findings.push(...findings.all)
   }
+}
+
+/**
+ * Returns the working Regions among these that must not stop while a user that the run has added lacks
+ * keys. A failback waits for keys by itself, and `alternate` stops no Region that works.
+ */
+function regionsWaitingForKeys(run: Run, goals: readonly RegionGoal[]): RegionGoal[] {
+  if (run.createdUsers.isEmpty || run.kind.rejoin || run.family.settings.alternate) return []
+  return goals.filter(stopsWorkingRegion)
 }
 
 function loginsIn(

@@ -4,7 +4,7 @@ import { failbackView } from '../../../src/cli/views/failover.js'
 import type { RegionName } from '../../../src/core/ids.js'
 import { errorOf } from '../../assertions/errors.js'
 import { commandsIn, textOf } from '../../assertions/screens.js'
-import { AP, EU, type Layout, US, USER } from '../../world/layout.js'
+import { AP, EU, FIRST_PASSWORD, type Layout, US, USER } from '../../world/layout.js'
 import { failBackOne, failOverOne } from '../../world/recovery.js'
 import { rotatedWorld, World } from '../../world/world.js'
 import { killInStage, TWO_BY_TWO } from '../outage-steps.js'
@@ -78,6 +78,15 @@ test('a repeated failback logs in only where the last outage was, and says that 
 })
 
 describe('a failback without an outage passes', () => {
+  test('with --retry, if a password that was refused works now', async () => {
+    const world = await rotatedWorld()
+    world.hsms.setPassword(USER, FIRST_PASSWORD, US)
+    expect((await errorOf(failBack(world))).code).toBe('LOGIN_REFUSED')
+    world.hsms.setPassword(USER, world.published(US)[0]?.password ?? FIRST_PASSWORD, US)
+    const request = { retry: true, confirm: world.confirm }
+    expect((await world.run((family) => failBackOne(family, request))).outcome).toBe('up-to-date')
+  })
+
   test('while another run has stopped the Region', async () => {
     const world = await failedBack([US])
     world.calls.at({ name: 'setPassword', region: US }, 'suspend')

@@ -4,7 +4,7 @@ import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../../src/check/check-family.js'
 import type { RegionName } from '../../../src/core/ids.js'
 import { Secret } from '../../../src/core/text/secret.js'
-import { ADMIN, AP, EU, type Layout, US, USER } from '../../world/layout.js'
+import { ADMIN, ADMIN_SECRET, AP, EU, type Layout, US, USER } from '../../world/layout.js'
 import { rotatedWorld, type World } from '../../world/world.js'
 import { failOverFromSource } from '../outage-steps.js'
 
@@ -86,4 +86,22 @@ test("a failover creates the user rather than wait for a working Region's late w
   await failOverFromSource(world)
   expect(howItEnded(world)).toEqual(CREATED)
   expect(world.time.now() - startedAt).toBeLessThan(60_000)
+})
+
+test('a start copies a user that the backup lacks from a working Region', async () => {
+  const clusters = [US, EU, AP].map((region) => ({ region, hsms: region === EU ? 0 : 1 }))
+  const world = await rotatedWorld({ utility: 'cmu', users: [USER, 'batch'], clusters })
+  world.calls.onArrived = ({ name }) => {
+    if (name === 'CreateHsm') world.hsms.deleteUser(USER, EU)
+  }
+  await failOverFromSource(world, { start: [EU] })
+  expect(howItEnded(world).ids).toBe(1)
+  expect(world.acceptsPublished(EU)).toBe(true)
+})
+
+test("a failover creates the user if the admin's secret in the working Region is broken", async () => {
+  const world = await withLostUser()
+  world.cloud.write(AP, ADMIN_SECRET, '{"broken": ')
+  await failOverFromSource(world)
+  expect(howItEnded(world)).toEqual(CREATED)
 })

@@ -168,6 +168,14 @@ describe.each(UTILITIES)('with %s, a user that a whole cluster has lost is copie
     expect(world.calls.matching({ name: 'login', user: ADMIN, region: EU })).toHaveLength(1)
   })
 
+  test('from the second clone, if the first stops answering while applications are stopped', async () => {
+    const clusters = [US_CLUSTER, EU_CLUSTER, { region: AP, hsms: 2 }]
+    const world = await lostIn(EU, { utility, clusters })
+    world.calls.at({ name: 'setPassword' }, () => world.hsms.setReachable(US, false))
+    expect(summarize(world, await world.change('repair'))).toMatchObject({ created: [], ids: 1 })
+    expect(world.applicationsWork(EU)).toBe(true)
+  })
+
   test("although the clone's AWS stops answering while applications are stopped", async () => {
     const world = await lostIn(EU, { utility })
     world.calls.at({ name: 'before-change' }, () => world.cloud.unreachable.add(US))

@@ -6,7 +6,7 @@ import { renderResults } from '../../../src/cli/views/command-result.js'
 import { rotateIfDue } from '../../../src/rotation/schedule.js'
 import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
 import { TWO_BY_TWO } from '../../dr/outage-steps.js'
-import { EU, type Layout, US, USER } from '../../world/layout.js'
+import { AP, EU, type Layout, US, USER } from '../../world/layout.js'
 import { failBackOne, failOverOne } from '../../world/recovery.js'
 import { rotatedWorld, type World } from '../../world/world.js'
 
@@ -131,11 +131,37 @@ describe('no job stops the Region that has the keys', () => {
     expect(world.hooks).toEqual(STAGE_OF_EU)
   })
 
+  test('after the pause for a copied user', async () => {
+    const world = await rotatedWorld(LAYOUT)
+    world.hsms.deleteKey('signing', EU)
+    world.hsms.deleteUser(USER, EU)
+    expect((await runJob(world)).outcome).toBe('paused')
+    expect((await runJob(world)).outcome).toBe('blocked')
+  })
+
   test("after a job that couldn't compare them", async () => {
     const world = await mustCreateIn(EU)
     world.calls.at({ name: 'listKeys' }, 'drop-before')
     expect((await runJob(world)).error?.code).toBe('HSM_UNREACHABLE')
     expect((await runJob(world)).outcome).toBe('blocked')
+  })
+})
+
+describe('the next job resumes after a hook has failed', () => {
+  test.each([EU, US])('in %s, if the user was copied', async (region) => {
+    const world = await rotatedWorld(LAYOUT)
+    world.hsms.deleteUser(USER, EU)
+    world.calls.failAfterChange(region)
+    expect((await runJob(world)).outcome).toBe('paused')
+    expect((await runJob(world)).outcome).toBe('done')
+  })
+
+  test('if the user was created, and had its keys', async () => {
+    const clusters = [...TWO_BY_TWO, { region: AP, hsms: 1 }]
+    const world = await mustCreateIn(EU, { users: [USER], clusters })
+    world.calls.at({ name: 'before-change', region: US }, 'deny')
+    expect((await runJob(world)).outcome).toBe('paused')
+    expect((await runJob(world)).outcome).toBe('done')
   })
 })
 
