@@ -36,11 +36,13 @@ export class AdminChecker {
   /** Notes an HSM that AWS has just added. */
   onHsmAdded(newHsm: PlacedHsm): void {
     this.#addedAt.set(newHsm, this.world.time.now())
-    const [first = newHsm] = this.world.hsms.in(newHsm.clusterId)
-    const isLikeFirst = ADMINS.every((name) =>
-      isSameHash(hashOf(first, name), hashOf(newHsm, name)),
+    const siblings = this.world.hsms.in(newHsm.clusterId).filter((hsm) => hsm !== newHsm)
+    const isLikeCurrent = this.#upToDateHsmsIn(newHsm.clusterId).some(
+      (hsm) =>
+        hsm !== newHsm &&
+        ADMINS.every((name) => isSameHash(hashOf(hsm, name), hashOf(newHsm, name))),
     )
-    if (!isLikeFirst || this.#outdatedHsms.has(first)) this.#outdatedHsms.add(newHsm)
+    if (siblings.length > 0 && !isLikeCurrent) this.#outdatedHsms.add(newHsm)
   }
 
   /** Checks a call about an admin, `admin-state` or the admin's secret, right after its effect. */

@@ -162,9 +162,9 @@ function replaceHsms(scenario: Scenario, backup: ReadonlyMap<string, ListedKey>)
     added.hsm.replaceUsers(hsm.users)
     if (isFromBackup) added.hsm.keys = new Map(backup)
     log.add(`${added.hsmId} replaces ${hsmId}${isFromBackup ? ', with the keys of a backup' : ''}`)
+    checker.admins.onHsmAdded(added)
     world.hsms.remove(hsmId)
     checker.excuse(added.hsmId)
-    checker.admins.onHsmAdded(added)
     checker.coldStarts.onHsmAdded(added)
   }
 }

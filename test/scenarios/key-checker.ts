@@ -86,7 +86,7 @@ export class KeyChecker {
     this.#orphans.set(run, orphans)
     for (const placed of this.world.hsms.in(clusterId)) {
       const keys = [...placed.hsm.keys.values()].filter(
-        (key) => key.owner === user && !isPublic(key) && !hasOwner(placed, key),
+        (key) => key.owner === user && isOrphaned(placed, key),
       )
       orphans.set(placed, [...(orphans.get(placed) ?? []), ...keys])
     }
@@ -159,7 +159,8 @@ export class KeyChecker {
     for (const [hsm] of compared) {
       // Exception "empty-secret": a sync shares keys only with a user whom the secret names.
       const isUsable = alternate && !(sync && this.#publishedNames(hsm.region).length === 0)
-      for (const { reference } of keys) this.#requireKey(12, run, hsm, reference, isUsable)
+      for (const { reference } of keys)
+        this.#requireKey(12, run, hsm, reference, { isUsable, needsOwner: !alternate })
     }
   }
 
@@ -167,25 +168,26 @@ export class KeyChecker {
     for (const { to, reference } of keys.filter(({ result }) => result === 'copied')) {
       const hsms = [...(this.#visibleKeys.get(run)?.keys() ?? [])]
       for (const hsm of hsms.filter(({ clusterId }) => to.endsWith(clusterId)))
-        this.#requireKey(3, run, hsm, reference)
+        this.#requireKey(3, run, hsm, reference, { needsOwner: true })
     }
   }
 
   /**
    * Checks that an HSM has a key, unless the HSM has been deleted.
    * @param isUsable whether the run also claims that the applications' user can use the key
+   * @param needsOwner whether it claims that the key's owner can
    */
   #requireKey(
     promise: 3 | 12,
     run: StartedCommand,
     placed: PlacedHsm,
     reference: string,
-    isUsable = false,
+    { isUsable = false, needsOwner = false } = {},
   ): void {
     const keys =
       isUsable && !this.wasExcusedDuring(run, placed)
         ? keysSeenBy(this.#activeNames(placed.region), placed)
-        : [...placed.hsm.keys.values()].filter((key) => hasOwner(placed, key))
+        : [...placed.hsm.keys.values()].filter((key) => !needsOwner || !isOrphaned(placed, key))
     if (!this.world.hsms.all.includes(placed) || keys.some((key) => key.reference === reference))
       return
     // Exception "hidden-owner": a listing leaves out an HSM that has refused the login.
@@ -320,6 +322,11 @@ function isPublic({ attributes }: ListedKey): boolean {
 /** Tells whether a key still belongs to its user, who may have been created again under another ID. */
 function hasOwner({ hsm }: PlacedHsm, key: ListedKey): boolean {
   return hsm.withCurrentOwner(key).owner === key.owner
+}
+
+/** Tells whether a key's owner exists, but can't use it, since that user has another ID now. */
+export function isOrphaned(placed: PlacedHsm, key: ListedKey): boolean {
+  return !isPublic(key) && !hasOwner(placed, key) && Boolean(placed.hsm.findByName(key.owner ?? ''))
 }
 
 /** Tells whether two different keys have the same class and label. */

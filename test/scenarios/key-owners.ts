@@ -3,13 +3,14 @@
 
 import type { Step } from '../../src/core/steps/step.js'
 import { stepText } from '../assertions/screens.js'
-import { isTwin, keysSeenBy, namesWithPassword } from './key-checker.js'
+import { isOrphaned, isTwin, keysSeenBy, namesWithPassword } from './key-checker.js'
 import type { Scenario } from './scenario.js'
 
 /** Does what a step asks of a key's owner, and tells whether that has changed a key. */
 export function actAsKeyOwner(scenario: Scenario, step: Step | null): boolean {
   const text = stepText(step)
   const linesBefore = scenario.log.lines.length
+  returnKeysToOwners(scenario, step)
   const asksToCompare = text.includes('Compare the keys')
   if (asksToCompare) copyByHand(scenario)
   // A key that only its owner sees looks like a missing one, if lockstep can't log in as that
@@ -28,6 +29,26 @@ export function synchronizeClusters({ world }: Scenario): void {
     const keys = world.hsms.in(clusterId).flatMap((sibling) => [...sibling.hsm.keys.values()])
     for (const key of keys) if (!hsm.keys.has(key.reference)) hsm.keys.set(key.reference, key)
   }
+}
+
+/**
+ * Gives each user that was created again its keys back, if a screen points to that, and tells whether
+ * there was one.
+ * Exception "new-user": a person has to delete such a user, and copy it with its former ID.
+ */
+export function returnKeysToOwners({ world, checker, log }: Scenario, step: Step | null): boolean {
+  if (!stepText(step).includes('A re-created user')) return false
+  const linesBefore = log.lines.length
+  for (const placed of world.hsms.all) {
+    for (const [reference, stored] of placed.hsm.keys) {
+      if (!isOrphaned(placed, stored)) continue
+      const { ownerId: _, ...key } = stored
+      log.add(`a person gives ${reference} back to ${key.owner} on ${placed.hsmId}`)
+      placed.hsm.keys.set(reference, key)
+      checker.done.onFault()
+    }
+  }
+  return log.lines.length > linesBefore
 }
 
 /** Copies each user to the HSMs that lack it, as a person would. */
@@ -80,9 +101,11 @@ function copyByHand({ world, log }: Scenario): void {
 }
 
 /** Exception "two-ids": if a step asks for that, a person gives each user one ID in each cluster. */
-export function giveUsersOneId({ world, log }: Scenario, next: Step | null): boolean {
+export function giveUsersOneId(scenario: Scenario, next: Step | null): boolean {
+  const { world, log } = scenario
   if (!next?.instruction.includes('Give the user one ID')) return false
   log.add('a person gives each user one ID')
+  returnKeysToOwners(scenario, next)
   for (const { name } of world.settings.users) {
     const id = Math.max(...world.hsms.all.map(({ hsm }) => hsm.nextId()))
     for (const { hsm } of world.hsms.all) Object.assign(hsm.findByName(name) ?? {}, { id })

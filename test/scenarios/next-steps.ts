@@ -10,7 +10,7 @@ import { again, stepText, textOf } from '../assertions/screens.js'
 import type { Claims, CommandLine } from './commands.js'
 import { decideOnDeletedKeys } from './deletions.js'
 import { hiddenRefusals, hsmsWithHiddenRefusal } from './hidden-refusals.js'
-import { actAsKeyOwner, giveUsersOneId } from './key-owners.js'
+import { actAsKeyOwner, giveUsersOneId, returnKeysToOwners } from './key-owners.js'
 import {
   coldClustersIn,
   currentCredentials,
@@ -89,7 +89,9 @@ export async function followNextSteps(scenario: Scenario): Promise<void> {
     if (--stepsLeft[budgetFor(step)] < 0)
       return checker.fail(10, `${stepsTaken} steps don't make the family ready`)
     stepsTaken += 1
-    screen = { next: nextStepOf(await takeStep(scenario, step)), after: step.line }
+    const result = await takeStep(scenario, step)
+    screen = { next: nextStepOf(result), after: step.line }
+    if (!(result instanceof Error)) returnKeysToOwners(scenario, result?.error?.remedy ?? null)
     if (isStuckOnHiddenOwner(scenario)) return
     mendHiddenOwnerAfterSync(scenario)
   }

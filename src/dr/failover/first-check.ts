@@ -89,7 +89,7 @@ export async function recordOutageAndCheck(
   if (stillLost.length === 0) return { skip, records, checked }
   const others = checked.filter(({ name }) => !stillLost.includes(name))
   if (others.some((health) => checkedCondition(health) === 'works')) {
-    const message = `Send no traffic of ${settings.name} to ${formatList(stillLost, 'or')}, which stays lost until a failback. To change that, name the family instead of --all.`
+    const message = `Send no traffic to ${formatList(stillLost, 'or')}, which stays lost until a failback. If it was never lost, name the family instead of --all.`
     io.report({ type: 'warning', message })
     for (const name of stillLost) records.delete(name)
     const wider = skip.withRegions(stillLost).withLost([...lost, ...stillLost])

@@ -18,14 +18,14 @@ import { listedHashesOf } from './memory-update.js'
 /** The value of `--restore` that names every deleted key. */
 export const RESTORE_ALL = 'all'
 
-/** The sentence before a command with `--restore`. That is only ever a step's alternative. */
+/** The sentence before a command with `--restore`. For a deleted key, that is only ever a step's alternative. */
 export const RESTORE_INSTRUCTION = 'If they were deleted by mistake, get them back:'
 
 const FINISH_DELETING_INSTRUCTION =
   'If those keys are meant to be gone, delete them in every Region, with "key delete" in CloudHSM CLI: see "Retire a key" in docs/keys.md.'
 
-/** The largest number of keys that a finding names in `--restore`, if `all` would do. */
-const MAX_RESTORED = 10
+/** The largest number of keys that a step names in `--restore`, if `all` would do. */
+export const MAX_RESTORED = 10
 
 /** A command's comparison of keys. */
 interface Comparison {

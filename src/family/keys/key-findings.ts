@@ -27,8 +27,12 @@ export const COPY_BY_HAND_REMEDY =
 export const ONE_ID_REMEDY =
   'Give the user one ID: see "A re-created user may lose its keys" in docs/troubleshooting.md.'
 
+/** The sentence that follows a remedy which needs the keys' owner. */
+export const IF_OWNER_WAS_CREATED =
+  'If their owner was created again, see "A re-created user may lose its keys" in docs/troubleshooting.md.'
+
 /** The remedy for keys whose copy an HSM has refused. */
-export const CHECK_KEY_USERS_REMEDY = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`
+export const CHECK_KEY_USERS_REMEDY = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users. ${IF_OWNER_WAS_CREATED}`
 
 /**
  * Adds one finding for each group of gaps that differ only in their key. Deleted keys are left to
@@ -131,6 +135,6 @@ function reportPartial(findings: Findings, { to }: KeyGap, keys: readonly TokenK
     'error',
     'KEYS_MISSING',
     new Message(headline, keysDetail(keys)),
-    'AWS synchronizes the keys of a cluster, so check again later. If they stay missing, they may be shared on only some HSMs. Then share them in CloudHSM CLI, as their owner. If their owner was created again on an HSM, see "A re-created user may lose its keys" in docs/troubleshooting.md.',
+    `AWS synchronizes the keys of a cluster, so check again later. If they stay missing, they may be shared on only some HSMs. Then share them in CloudHSM CLI, as their owner. ${IF_OWNER_WAS_CREATED}`,
   )
 }

@@ -19,8 +19,12 @@ import { hasSeveralIds, lacksUser } from '../../hsm/users/listed-users.js'
 import type { RegionWithUsers } from '../model/change-context.js'
 import { rulesOf } from '../model/change-rules.js'
 import { regionNames } from '../plan/stages.js'
+import type { Origin } from './created-users.js'
 import { type RegionGoal, stopsWorkingRegion } from './goal.js'
 import type { Run } from './run.js'
+
+/** The origins of a user for which a failover lists keys, since that needs no other cluster. */
+const SEEN_IN_OWN_CLUSTER: readonly (Origin | undefined)[] = ['copied', 'partly-created']
 
 /** A cluster, with the password that a user has there now. */
 interface ClusterLogin {
@@ -86,7 +90,7 @@ export async function checkKeysOfNewUsers(
     const logins = [
       ...progress.ended.flatMap((goal) => loginsIn(goal, user, goal.credentials)),
       ...unchanged.flatMap((goal) => loginsIn(goal, user, goal.published)),
-    ].filter((login) => !rulesOf(kind).isEmergency || originIn(login) === 'partly-created')
+    ].filter((login) => !rulesOf(kind).isEmergency || SEEN_IN_OWN_CLUSTER.includes(originIn(login)))
     if (!logins.some(originIn)) continue
     const listings: ClusterKeys[] = []
     for (const login of logins) listings.push(await listKeys(run, login))
@@ -163,6 +167,11 @@ function reportMissingKeys(
   listings: readonly ClusterKeys[],
 ): void {
   const origin = createdUsers.originOf(cluster.clusterId, user)
+  // Such a user has kept its ID, so any keys that it lacks were never synced.
+  if (origin === 'copied' && keys.length > 0) {
+    createdUsers.forget(cluster.clusterId, user)
+    return
+  }
   const where = formatCluster(cluster)
   const findings = new Findings(cluster.region)
   const onSomeHsms = keys.filter(({ isOnEveryHsm }) => !isOnEveryHsm)
@@ -170,23 +179,23 @@ function reportMissingKeys(
     listings.flatMap((clone) => subtractKeys(clone.keys, keys)),
     ({ identity }) => identity,
   )
-  // A user that has kept its ID still has its keys, so those that it lacks were never synced.
-  const mayHaveLostAll = origin === 'created' || (origin === 'copied' && keys.length === 0)
-  if (origin !== 'copied' && onSomeHsms.length > 0) {
+  // The key memory expects only a standby's user that has no key at all to be new.
+  const mayCountAsDeleted = origin === 'created' && (cluster.role === 'source' || keys.length > 0)
+  if (onSomeHsms.length > 0) {
     const message = new Message(
       `${user.name} lacks ${pluralize(onSomeHsms.length, 'key')} on some HSMs of ${where}`,
       keysDetail(onSomeHsms),
       'lockstep had to create the user there, and it may have got another ID.',
     )
     findings.add('error', 'KEYS_MISSING', message, ONE_ID_REMEDY)
-  } else if (mayHaveLostAll && missing.length > 0) {
+  } else if (origin !== 'partly-created' && missing.length > 0) {
     const message = new Message(
       `${user.name} lacks ${pluralize(missing.length, 'key')} on ${where}`,
       keysDetail(missing),
       'That cluster lacked the user before this run.',
-      cluster.role === 'source' &&
-        "A sync may take these keys for deleted ones. Don't delete them, but add --restore.",
+      mayCountAsDeleted && 'So a sync may take these keys for deleted ones, and needs --restore.',
     )
+    if (mayCountAsDeleted) progress.keysToRestore.push(...missing)
     findings.add('error', 'KEYS_MISSING', message, { needs: 'keys' })
   }
   progress.findings.push(...findings.all)

@@ -42,7 +42,7 @@ describe('a shorter list with --all', () => {
     const { outcome, lost, regions, offered, warnings } = await failOver(world)
     expect({ outcome, lost, offered }).toEqual({ outcome: 'done', lost: [US, AP], offered: [EU] })
     expect(regions.map(({ region }) => region)).toEqual([EU])
-    expect(warnings).toContain(`Send no traffic of payments to ${AP}`)
+    expect(warnings).toContain(`Send no traffic to ${AP}`)
     expect(await recordedAsLost(world)).toEqual([US, AP])
     expect(world.state(EU)?.outages).toHaveLength(1)
   })

@@ -105,3 +105,12 @@ test("a failover creates the user if the admin's secret in the working Region is
   await failOverFromSource(world)
   expect(howItEnded(world)).toEqual(CREATED)
 })
+
+test.each([
+  ['done', 'has', [{ label: 'signing', owner: USER }]],
+  ['partial', 'shows none of', []],
+])('with CloudHSM CLI, a failover is %s if the copied user %s its keys', async (outcome, _, keys) => {
+  const result = await failOverFromSource(await withLostUser({ keys }))
+  expect(result.outcome).toBe(outcome)
+  expect(result.regions.map(({ works }) => works)).toEqual([outcome === 'done', true])
+})

@@ -1,13 +1,15 @@
 // A change never stops the only Region that has a user's keys.
 
 import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../../src/check/check-family.js'
 import { changeView } from '../../../src/cli/views/change-result.js'
 import { renderResults } from '../../../src/cli/views/command-result.js'
+import { syncKeys } from '../../../src/key-sync/sync-keys.js'
 import { rotateIfDue } from '../../../src/rotation/schedule.js'
-import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
+import { commandsIn, expectScreen } from '../../assertions/screens.js'
 import { TWO_BY_TWO } from '../../dr/outage-steps.js'
 import { AP, EU, type Layout, US, USER } from '../../world/layout.js'
-import { failBackOne, failOverOne } from '../../world/recovery.js'
+import { asFamilies, failBackOne, failOverOne } from '../../world/recovery.js'
 import { rotatedWorld, type World } from '../../world/world.js'
 
 const DAY_MS = 86_400_000
@@ -58,18 +60,31 @@ describe('a rotation pauses before it stops a working Region', () => {
     expect((await world.change('resume')).status.state).toBe('current')
   })
 
-  test('if the new user has made a key, but lacks the former ones', async () => {
-    const world = await mustCreateIn(EU)
-    world.calls.at({ name: 'after-change' }, () => world.hsms.makeKey(EU, 'session'))
+  test.each([
+    ['on a standby, and has made a key since', EU, US],
+    ['on the source', US, EU],
+  ])('if the user is new %s, and the step gets its keys back', async (_, region, from) => {
+    const world = await rotatedWorld(LAYOUT)
+    await world.run(checkFamily)
+    world.hsms.deleteUser(USER, region)
+    world.calls.at({ name: 'replicate' }, 'deny', 'always')
+    if (region === EU)
+      world.calls.at({ name: 'after-change' }, () => world.hsms.makeKey(EU, 'session'))
     const { error, next } = await world.change('rotate')
     expect(error?.code).toBe('KEYS_MISSING')
-    expect(commandsIn(next)).toEqual([`lockstep keys sync payments --from ${US}`])
-  })
-
-  test('if the user is new on the source, where a sync may take its keys for deleted', async () => {
-    const result = await (await mustCreateIn(US)).change('rotate')
-    expect(result.error?.code).toBe('KEYS_MISSING')
-    expect(textOf(renderResults([result], changeView()))).toContain('--restore')
+    const [reference = ''] = world.hsms.in(from)[0]?.hsm.keys.keys() ?? []
+    expect(commandsIn(next)).toEqual([
+      `lockstep keys sync payments --from ${from} --restore ${reference}`,
+    ])
+    const request = {
+      from: [from],
+      to: [],
+      dryRun: false,
+      restore: [reference],
+      confirm: async () => true,
+    }
+    const [sync] = await world.run(async (family) => syncKeys(await asFamilies(family), request))
+    expect(sync).toMatchObject({ keys: [{ reference, result: 'copied' }] })
   })
 
   test('if it has copied the user to a cluster that has none of its keys', async () => {
