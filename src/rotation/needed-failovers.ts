@@ -35,8 +35,8 @@ export async function withNeededFailovers<Result extends CommandResult>(
     const lost: RegionName[] = []
     for (const region of new Set(suspects)) {
       const answers = await pingClusters(family, snapshot, region)
-      if (answers.includes(true)) answering.push(region)
-      else if (answers.length > 0) lost.push(region)
+      if (answers.includes(false)) lost.push(region)
+      else if (answers.length > 0) answering.push(region)
     }
     const observations = new Map(lost.map((region) => [region, { probe: 'unreachable' } as const]))
     if (lost.length > 0 && !family.io.signal.aborted)

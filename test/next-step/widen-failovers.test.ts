@@ -90,7 +90,7 @@ describe("if one family's HSMs fall silent during a rotation of all", () => {
   /** Rotates three families, and cuts these clusters off at the `before-change` of the last, `b`. */
   async function failoversAfter(silent: readonly string[], alsoDo?: Fault): Promise<string[]> {
     const layout = { hooks: true, settings: { stages: [[US], [EU]] } }
-    const { world, run, open } = manyFamilies({ a: [0, 4], c: [2, 4], b: [1, 4] }, layout)
+    const { world, run, open } = manyFamilies({ a: [0, 3, 4], c: [2, 4], b: [1, 4] }, layout)
     await run()
     const isOfSecond = () => world.state(US, 'b')?.changing
     function cutOff(call: Call): void {

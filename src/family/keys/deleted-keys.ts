@@ -24,8 +24,8 @@ export const RESTORE_INSTRUCTION = 'If they were deleted by mistake, get them ba
 const FINISH_DELETING_INSTRUCTION =
   'If those keys are meant to be gone, delete them in every Region, with "key delete" in CloudHSM CLI: see "Retire a key" in docs/keys.md.'
 
-/** The largest number of keys that a step names in `--restore`, if `all` would do. */
-export const MAX_RESTORED = 10
+/** The largest number of keys that a finding names in `--restore`, if `all` would do. */
+const MAX_RESTORED = 10
 
 /** A command's comparison of keys. */
 interface Comparison {

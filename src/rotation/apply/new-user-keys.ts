@@ -13,6 +13,7 @@ import { publishedCredentials } from '../../family/regions/region.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import { Findings, isAboutKeys } from '../../family/results/findings.js'
 import { credentialFor } from '../../family/secrets/credentials.js'
+import { keyHashOf } from '../../family/state/key-memory.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { readListings, type TokenKey } from '../../hsm/api/hsm-client.js'
 import { hasSeveralIds, lacksUser } from '../../hsm/users/listed-users.js'
@@ -94,7 +95,7 @@ export async function checkKeysOfNewUsers(
     if (!logins.some(originIn)) continue
     const listings: ClusterKeys[] = []
     for (const login of logins) listings.push(await listKeys(run, login))
-    for (const listing of listings.filter(originIn)) reportMissingKeys(run, listing, listings)
+    for (const listing of listings.filter(originIn)) await reportMissingKeys(run, listing, listings)
   }
 }
 
@@ -161,11 +162,12 @@ async function listKeys({ writer, progress }: Run, login: ClusterLogin): Promise
 }
 
 /** Adds a finding if an added user lacks keys that it has on a clone, or on the cluster's other HSMs. */
-function reportMissingKeys(
-  { createdUsers, progress }: Run,
+async function reportMissingKeys(
+  run: Run,
   { cluster, credential: { user }, keys }: ClusterKeys,
   listings: readonly ClusterKeys[],
-): void {
+): Promise<void> {
+  const { kind, createdUsers, progress } = run
   const origin = createdUsers.originOf(cluster.clusterId, user)
   // Such a user has kept its ID, so any keys that it lacks were never synced.
   if (origin === 'copied' && keys.length > 0) {
@@ -175,12 +177,15 @@ function reportMissingKeys(
   const where = formatCluster(cluster)
   const findings = new Findings(cluster.region)
   const onSomeHsms = keys.filter(({ isOnEveryHsm }) => !isOnEveryHsm)
-  const missing = distinctBy(
-    listings.flatMap((clone) => subtractKeys(clone.keys, keys)),
-    ({ identity }) => identity,
+  const onClones = listings.flatMap((clone) => subtractKeys(clone.keys, keys))
+  const missing = await withoutDeletedKeys(
+    run,
+    distinctBy(onClones, ({ identity }) => identity),
   )
-  // The key memory expects only a standby's user that has no key at all to be new.
-  const mayCountAsDeleted = origin === 'created' && (cluster.role === 'source' || keys.length > 0)
+  // The key memory expects only a standby's user that has no key at all to be new. A failback's own
+  // sync has decided on each key.
+  const mayCountAsDeleted =
+    origin === 'created' && !kind.rejoin && (cluster.role === 'source' || keys.length > 0)
   if (onSomeHsms.length > 0) {
     const message = new Message(
       `${user.name} lacks ${pluralize(onSomeHsms.length, 'key')} on some HSMs of ${where}`,
@@ -195,8 +200,23 @@ function reportMissingKeys(
       'That cluster lacked the user before this run.',
       mayCountAsDeleted && 'So a sync may take these keys for deleted ones, and needs --restore.',
     )
-    if (mayCountAsDeleted) progress.keysToRestore.push(...missing)
+    if (mayCountAsDeleted) progress.keysToRestore.push(...missing.map(({ reference }) => reference))
     findings.add('error', 'KEYS_MISSING', message, { needs: 'keys' })
   }
   progress.findings.push(...findings.all)
+}
+
+/** Leaves out the keys whose deletion a Region's key memory has stored, since nobody misses those. */
+async function withoutDeletedKeys({ family, regions }: Run, keys: TokenKey[]): Promise<TokenKey[]> {
+  if (keys.length === 0) return keys
+  const stored = await Promise.all(
+    regions.map(({ region }) => family.keyMemories.read(region.state)),
+  )
+  const deleted = new Set(
+    stored.flatMap(({ memory }) => [
+      ...memory.deleted,
+      ...memory.deletedElsewhere.flatMap((elsewhere) => elsewhere.keys),
+    ]),
+  )
+  return keys.filter((key) => !deleted.has(keyHashOf(key)))
 }

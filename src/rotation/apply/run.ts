@@ -6,7 +6,6 @@ import type { LoginGuard } from '../../family/logins/login-guard.js'
 import { isStoppedOrOwesAfterChange } from '../../family/regions/condition.js'
 import type { Finding } from '../../family/results/findings.js'
 import { includesCredentials } from '../../family/secrets/credentials.js'
-import type { TokenKey } from '../../hsm/api/hsm-client.js'
 import type { RegionWithUsers } from '../model/change-context.js'
 import type { Plan } from '../plan/plan.js'
 import { regionNames } from '../plan/stages.js'
@@ -63,8 +62,8 @@ interface RunProgress {
   readonly clustersWithSharedKeys: Set<ClusterId>
   /** What is still wrong with keys, although it hasn't paused the run. */
   readonly findings: Finding[]
-  /** The keys that a created user lacks, and that a sync may take for deleted ones. */
-  readonly keysToRestore: TokenKey[]
+  /** The references of the keys that a created user lacks, and that a sync may take for deleted ones. */
+  readonly keysToRestore: string[]
 }
 
 /**

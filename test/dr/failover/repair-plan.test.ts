@@ -110,7 +110,9 @@ test.each([
   ['done', 'has', [{ label: 'signing', owner: USER }]],
   ['partial', 'shows none of', []],
 ])('with CloudHSM CLI, a failover is %s if the copied user %s its keys', async (outcome, _, keys) => {
-  const result = await failOverFromSource(await withLostUser({ keys }))
+  const world = await withLostUser({ keys })
+  const result = await failOverFromSource(world)
+  expect(world.events.filter(({ type }) => type === 'warning')).toEqual([])
   expect(result.outcome).toBe(outcome)
   expect(result.regions.map(({ works }) => works)).toEqual([outcome === 'done', true])
 })

@@ -65,6 +65,10 @@ describe('a rotation pauses before it stops a working Region', () => {
     ['on the source', US, EU],
   ])('if the user is new %s, and the step gets its keys back', async (_, region, from) => {
     const world = await rotatedWorld(LAYOUT)
+    // The step must not restore a key that someone has really deleted.
+    for (const place of [US, EU]) world.hsms.makeKey(place, 'retired')
+    await world.run(checkFamily)
+    world.hsms.deleteKey('retired', region)
     await world.run(checkFamily)
     world.hsms.deleteUser(USER, region)
     world.calls.at({ name: 'replicate' }, 'deny', 'always')
@@ -84,7 +88,10 @@ describe('a rotation pauses before it stops a working Region', () => {
       confirm: async () => true,
     }
     const [sync] = await world.run(async (family) => syncKeys(await asFamilies(family), request))
-    expect(sync).toMatchObject({ keys: [{ reference, result: 'copied' }] })
+    expect(sync).toMatchObject({
+      keys: expect.arrayContaining([expect.objectContaining({ reference, result: 'copied' })]),
+    })
+    expect(world.hsms.labelsIn(region)).not.toContain('retired')
   })
 
   test('if it has copied the user to a cluster that has none of its keys', async () => {
