@@ -28,8 +28,11 @@ export const ONE_ID_REMEDY =
   'Give the user one ID: see "A re-created user may lose its keys" in docs/troubleshooting.md.'
 
 /** The sentence that follows a remedy which needs the keys' owner. */
-export const IF_OWNER_WAS_CREATED =
+const IF_OWNER_WAS_CREATED =
   'If their owner was created again, see "A re-created user may lose its keys" in docs/troubleshooting.md.'
+
+/** The remedy for keys that lockstep can't share. */
+export const SHARE_BY_HAND_REMEDY = `Share them in CloudHSM CLI, as their owner. ${IF_OWNER_WAS_CREATED}`
 
 /** The remedy for keys whose copy an HSM has refused. */
 export const CHECK_KEY_USERS_REMEDY = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users. ${IF_OWNER_WAS_CREATED}`
@@ -118,7 +121,7 @@ function reportUnshared(findings: Findings, gap: UnsharedKey, keys: readonly Tok
     )
   else if (sharedBy === 'sync')
     findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: to.region })
-  else findings.add('error', 'KEYS_MISSING', message, 'Share them in CloudHSM CLI, as their owner.')
+  else findings.add('error', 'KEYS_MISSING', message, SHARE_BY_HAND_REMEDY)
 }
 
 function reportDifferent(findings: Findings, gap: DifferentKey, keys: readonly TokenKey[]): void {
