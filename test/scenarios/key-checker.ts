@@ -306,13 +306,8 @@ export function keysSeenBy(names: readonly string[], { hsm }: PlacedHsm): Listed
   return [...hsm.keys.values()].filter((key) => isVisible(names, hsm.withCurrentOwner(key)))
 }
 
-function isVisible(
-  names: readonly string[],
-  { owner, sharedWith, attributes }: ListedKey,
-): boolean {
-  return names.some(
-    (name) => name === owner || sharedWith.includes(name) || attributes['class'] === 'public-key',
-  )
+function isVisible(names: readonly string[], key: ListedKey): boolean {
+  return names.some((name) => name === key.owner || key.sharedWith.includes(name) || isPublic(key))
 }
 
 function isPublic({ attributes }: ListedKey): boolean {

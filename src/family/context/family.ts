@@ -215,6 +215,12 @@ export class FamilyContext {
     return [...this.listings.values()].flat()
   }
 
+  /** Returns the family's own clusters among those that `listClusters` last saw. */
+  seenMembers(): readonly Cluster[] {
+    const ids = this.settings.members.map(({ clusterId }) => clusterId)
+    return this.seenClusters().filter(({ clusterId }) => ids.includes(clusterId))
+  }
+
   /**
    * Opens a client for the utility that fits these clusters. If the utility isn't installed, the
    * error comes only when the first session starts.

@@ -26,7 +26,7 @@ interface StateDependencies {
   readonly clock: Clock
   scopeOf(region: RegionName): AwsScope
   secretNamed(name: string, scope: AwsScope): AwsSecret
-  seenClusters(): readonly Cluster[]
+  seenMembers(): readonly Cluster[]
 }
 
 /**
@@ -229,10 +229,7 @@ export class FamilyStates {
  * none, as when it has only backups, returns that of a clone elsewhere, or else null.
  */
 function certificateIn(family: StateDependencies, region: RegionName): string | null {
-  const ids = family.settings.members.map(({ clusterId }) => clusterId)
-  const clones = family
-    .seenClusters()
-    .filter((cluster) => ids.includes(cluster.clusterId) && cluster.certificateFingerprint)
+  const clones = family.seenMembers().filter((cluster) => cluster.certificateFingerprint)
   return (
     (clones.find((cluster) => cluster.region === region) ?? clones[0])?.certificateFingerprint ??
     null
