@@ -178,6 +178,27 @@ test('only the family whose approvers must sign is notified of that', async () =
 })
 
 test.each([
+  ['has paged', true, ['payments critical', 'billing info', 'signing info']],
+  ['has no receiver', false, ['billing critical', 'signing info']],
+])('if the family in trouble %s, a job pages once', async (_, hasReceiver, expected) => {
+  const io = new TerminalIo(new AbortController().signal)
+  io.configure({ isJob: true })
+  const outbox = new Outbox(io, 'rotate start')
+  const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
+  outbox.addFamily(openFamily({ ...settings, ...(!hasReceiver && { notify: [] }) }, io), [])
+  outbox.send({ outcome: 'paused', code: 'HOOK_FAILED', lines: [] }, 'payments')
+  for (const name of ['billing', 'signing']) {
+    outbox.addFamily(openFamily({ ...settings, name }, io), [])
+    outbox.send({ outcome: 'blocked', code: null, isWaiting: true, lines: [] }, name)
+  }
+  await outbox.flush()
+  const messages = posted as { family: string; severity: string }[]
+  expect(new Set(messages.map(({ family, severity }) => `${family} ${severity}`))).toEqual(
+    new Set(expected),
+  )
+})
+
+test.each([
   'https://example.com/TOKEN',
   'webhook:https://me:TOKEN@example.com',
   'sns:TOKEN.fifo',
