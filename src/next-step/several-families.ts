@@ -4,10 +4,12 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { distinctBy, groupBy } from '../core/collections.js'
-import { type CommandName, LockstepCommand } from '../core/steps/command.js'
+import { type CommandName, formatFlags, LockstepCommand } from '../core/steps/command.js'
 import { type Step, stepLines } from '../core/steps/step.js'
 import { uncapitalize } from '../core/text/format.js'
 import { CONDITIONS, type Condition } from '../family/regions/condition.js'
+import type { Finding } from '../family/results/findings.js'
+import { formatInstruction } from './instructions.js'
 import { FailoverCommand, type FamilyStep } from './widen-failovers.js'
 
 /**
@@ -34,21 +36,30 @@ const WAITS_FOR: { readonly [Name in CommandName]?: readonly CommandName[] } = {
   'rotate start': ['rotate resume', 'repair', 'status'],
 }
 
+/** The instructions of a repair that asks nothing else of a person, and so fits any family. */
+const PLAIN_REPAIRS = [formatInstruction('needs-repair'), formatInstruction('password-refused')]
+
 /** A family's step, with what `status` or `check` has seen of its Regions. */
 interface FamilyReport extends FamilyStep {
   readonly regions: readonly { readonly condition: Condition; readonly stopped: boolean | null }[]
+  /** Whether `status` has found the password overdue. A check has a finding for that. */
+  readonly isOverdue?: boolean
+  readonly findings?: readonly Finding[]
 }
 
 /** A step that a screen may show. */
 interface Candidate {
   readonly step: Step
   readonly urgency: Urgency
+  /** Whether the step is the rotation of an overdue password. */
+  readonly isOverdueRotation: boolean
 }
 
 /**
  * Returns the steps for `status` and `check`: those of all urgent families, with the most urgent
  * first, or else that of the worst family. If the worst family's step is a repair, every other repair
- * comes along, since only a login shows which of the families a new HSM has broken.
+ * comes along, since only a login shows which of the families a new HSM has broken. If nothing is urgent,
+ * the same goes for overdue rotations. One command with `--all` replaces them where that is safe.
  * @param families sorted with the worst last
  * @param isSubset whether lockstep.yaml has other families, which may be paused on purpose
  */
@@ -58,10 +69,47 @@ export function stepsOfUrgentFamilies(
 ): Step[] {
   const candidates = candidatesOf(families)
   const urgent = candidates.filter(({ urgency }) => urgency !== 'can-wait')
-  const chosen = urgent.length > 0 ? urgent : candidates.slice(0, 1)
+  const chosen = urgent.length > 0 ? [...urgent] : candidates.slice(0, 1)
   const repairs = candidates.filter(({ step }) => lockstepCommandOf(step)?.name === 'repair')
-  const isWorstRepair = repairs[0] === candidates[0]
-  return arrange(isWorstRepair ? [...chosen, ...repairs] : chosen, candidates, isSubset)
+  const overdue = candidates.filter(({ isOverdueRotation }) => isOverdueRotation)
+  if (repairs[0] === candidates[0]) chosen.push(...repairs)
+  if (urgent.length === 0 && overdue[0] === candidates[0]) chosen.push(...overdue)
+  const steps = arrange(chosen, candidates, isSubset)
+  if (isSubset) return steps
+  if (canRepairAll(families, repairs)) return withAll(steps, 'repair')
+  const areAllOverdue = overdue.length === families.length && canMerge(overdue)
+  return areAllOverdue ? withAll(steps, 'rotate start') : steps
+}
+
+/**
+ * Tells whether `repair --all` should serve these repairs. It repairs the other families too, so each
+ * must be healthy or merely overdue. Any other step may mean that its family is paused on purpose.
+ */
+function canRepairAll(families: readonly FamilyReport[], repairs: readonly Candidate[]): boolean {
+  const healthy = families.filter((family) => family.next === null || isOverdueRotation(family))
+  return healthy.length + repairs.length === families.length && canMerge(repairs)
+}
+
+/** Tells whether there are several steps, whose commands have no flags, and which ask the same. */
+function canMerge(candidates: readonly Candidate[]): boolean {
+  const steps = candidates.map(({ step }) => step)
+  const hasFlags = steps.some(
+    (step) => formatFlags(lockstepCommandOf(step)?.flags ?? {}).length > 0,
+  )
+  const instructions = steps.map(
+    ({ instruction }) => PLAIN_REPAIRS.includes(instruction) || instruction,
+  )
+  return steps.length > 1 && !hasFlags && new Set(instructions).size === 1
+}
+
+/** Replaces the steps that run a command with one that has `--all`, where the last of them stood. */
+function withAll(steps: readonly Step[], name: 'repair' | 'rotate start'): Step[] {
+  const named = steps.filter((step) => lockstepCommandOf(step)?.name === name)
+  const command = new LockstepCommand(name, { all: true })
+  return steps.flatMap((step) => {
+    if (!named.includes(step)) return step
+    return step === named.at(-1) ? { ...step, command } : []
+  })
 }
 
 /**
@@ -94,12 +142,22 @@ export function asResumeOfAll(step: Step | null): Step | null {
 
 /** Returns the steps that needn't wait for another family, with the worst family's first. */
 function candidatesOf(families: readonly FamilyReport[]): Candidate[] {
-  return families.toReversed().flatMap(({ family, next, regions }) => {
+  return families.toReversed().flatMap((report) => {
+    const { family, next, regions } = report
     const others = families.filter((other) => other.family !== family)
     const step = [next, next?.alternative].find((choice) => choice && !mustWait(choice, others))
     if (!step) return []
-    return { step: withFamilyName(step, family, others), urgency: urgencyOf(step, regions) }
+    return {
+      step: withFamilyName(step, family, others),
+      urgency: urgencyOf(step, regions),
+      isOverdueRotation: step === next && isOverdueRotation(report),
+    }
   })
+}
+
+function isOverdueRotation({ next, isOverdue, findings = [] }: FamilyReport): boolean {
+  const isRotation = lockstepCommandOf(next)?.name === 'rotate start'
+  return isRotation && (isOverdue ?? findings.some(({ code }) => code === 'OVERDUE'))
 }
 
 function mustWait(step: Step, others: readonly FamilyStep[]): boolean {

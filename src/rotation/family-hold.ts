@@ -1,4 +1,4 @@
-// Decides whether a family holds back the others of `rotate start --all` and `rotate resume --all`.
+// Decides whether a family holds back the others of a rotation, resume or repair with `--all`.
 // Families often share their hooks, so what has taken one family down would take the next down too.
 
 import { hasCode } from '../core/errors/errors.js'

@@ -114,10 +114,10 @@ describe.each(['status', 'check'] as const)('%s', (command) => {
     expect(await orderOf(names.toReversed())).toBe('edcba')
   })
 
-  test("lists every family's repair, if the worst family's step is one", async () => {
+  test("repairs every family, if the worst family's step is one", async () => {
     for (const worst of ['behind', 'refused'] as const) {
       const commands = commandsIn(await screenOf('behind', 'healthy', worst))
-      expect(commands).toEqual(expect.arrayContaining(['lockstep repair a', 'lockstep repair c']))
+      expect(commands[0]).toBe('lockstep repair --all')
     }
     expect(commandsIn(await screenOf('behind', 'stopped by a hook'))).not.toContain(
       'lockstep repair a',
@@ -162,10 +162,43 @@ describe.each(['status', 'check'] as const)('%s', (command) => {
     }
   })
 
-  test('has one step if no family is urgent, and none if all are healthy', async () => {
+  test('repairs all beside families that are healthy or overdue', async () => {
+    const screen = await screenOf('refused', 'behind', 'refused', 'healthy', 'overdue')
+    const repairs = commandsIn(screen).filter((line) => !line.includes('--current-password'))
+    expect(repairs).toEqual(['lockstep repair --all'])
+  })
+
+  test.each<Name>([
+    'paused on purpose',
+    'paused, with a key missing',
+    'in a drill',
+  ])('names the families to repair beside one that is %s', async (other) => {
+    const commands = commandsIn(await screenOf('refused', 'refused', other))
+    expect(commands).toEqual(expect.arrayContaining(['lockstep repair a', 'lockstep repair b']))
+  })
+
+  test('names the only family that needs a repair', async () => {
+    expect(commandsIn(await screenOf('refused', 'healthy'))[0]).toBe('lockstep repair a')
+  })
+
+  test('rotates every overdue family, and no other', async () => {
     expect(commandsIn(await screenOf('overdue', 'overdue', 'healthy'))).toEqual([
       'lockstep rotate start b',
+      'lockstep rotate start a',
     ])
+    expect(commandsIn(await screenOf('overdue', 'overdue'))).toEqual([
+      'lockstep rotate start --all',
+    ])
+  })
+
+  test('says nothing of --all if it has seen only some families', async () => {
+    for (const name of ['overdue', 'refused'] as const) {
+      const statuses = (await reportsOn(name, name)).map(({ status }) => status)
+      expect(textOf(renderStatus(statuses, false, [], true))).not.toContain('--all')
+    }
+  })
+
+  test('has no step if all are healthy', async () => {
     expect(textOf(await screenOf('healthy', 'healthy'))).not.toContain('Next:')
   })
 
