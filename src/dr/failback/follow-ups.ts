@@ -3,9 +3,19 @@
 
 import { noteColdClusterCost } from '../../check/check-region.js'
 import { Message } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
 import type { Step } from '../../core/steps/step.js'
 import { formatList } from '../../core/text/format.js'
+import type { FamilyContext } from '../../family/context/family.js'
+import { readAdminDocuments } from '../../family/logins/admin-state.js'
 import { type Finding, Findings } from '../../family/results/findings.js'
+import {
+  credentialsOf,
+  includesCredentials,
+  verifiedCredentials,
+} from '../../family/secrets/credentials.js'
+import type { ClusterSettings } from '../../family/settings/settings.js'
+import { desiredGeneration, mergeHistories } from '../../family/state/history.js'
 import type { Advice } from '../../next-step/advice.js'
 import { toStep } from '../../next-step/to-step.js'
 import { wasContacted } from '../../rotation/model/change-context.js'
@@ -31,16 +41,16 @@ export interface FollowUp {
 }
 
 /** Returns the tasks that follow the end of a family's outage. */
-export function findFollowUps(
+export async function findFollowUps(
   plan: PlannedChange,
   rejoin: FailbackRejoin,
   regions: readonly RecoveredRegion[],
-): FollowUp[] {
+): Promise<FollowUp[]> {
   const canMoveBack = regions.some(
     ({ region, works }) => works && rejoin.returning.includes(region),
   )
   return [
-    adminRotation(plan, rejoin),
+    await adminRotation(plan, rejoin),
     lastKeySync(plan, rejoin),
     canMoveBack ? keyCopyWithCmu(rejoin) : null,
     ...goingCold(plan, canMoveBack),
@@ -55,22 +65,21 @@ export function followUpSteps(followUps: readonly FollowUp[]): Step[] {
 }
 
 /**
- * Returns `rotate admin` if a cold cluster was started, since that has the admins' passwords of its
- * backup. The failback must have reached its HSMs, because this host may have no route to them.
+ * Returns `rotate admin` if a cold cluster was started from a backup that may lack the admins' current
+ * passwords. The failback must have reached its HSMs, because this host may have no route to them.
  * A Region that was given up is a reason too: it keeps the admins' passwords, and the new source may
  * be a started cluster.
  */
-function adminRotation(
-  { family, regions }: PlannedChange,
+async function adminRotation(
+  plan: PlannedChange,
   { givenUp }: FailbackRejoin,
-): FollowUp | null {
+): Promise<FollowUp | null> {
+  const { family } = plan
   if (family.adminContext === null) return null
-  const started = regions.filter(
-    (listed) => wasContacted(listed) && listed.clusters.some(({ role }) => role === 'cold'),
-  )
+  const started = await findOutdatedAdmins(plan, family.adminContext)
   const action = { type: 'rotate admin' } as const
   if (started.length > 0) {
-    const note = `Run "rotate admin" before deleting HSMs in ${formatList(regionNames(started))}`
+    const note = `Run "rotate admin" before deleting HSMs in ${formatList(started)}`
     const step = toStep({ action, reason: 'admins-from-backup' }, family)
     return { task: 'rotate-admin', step, note: noteOf('BEHIND', note, step) }
   }
@@ -78,6 +87,32 @@ function adminRotation(
   const note = `Run "rotate admin", since ${formatList(givenUp)} may have the admins' passwords`
   const step = toStep({ action, reason: 'admins-differ' }, family)
   return { task: 'rotate-admin', step, note: noteOf('BEHIND', note, step) }
+}
+
+/**
+ * Returns the Regions of the started clusters that have missed a rotation of the admins, or may have,
+ * since `admin-state` can't be read.
+ */
+async function findOutdatedAdmins(
+  { family, regions }: PlannedChange,
+  admins: FamilyContext,
+): Promise<RegionName[]> {
+  const started = regions
+    .filter(wasContacted)
+    .flatMap(({ clusters }) => clusters.filter(({ role }) => role === 'cold'))
+  if (started.length === 0) return []
+  // The failback has ended by now, so a signal mustn't turn it into an error.
+  const { documents, error } = await family.uninterrupted(() =>
+    readAdminDocuments(family, regionNames(regions)),
+  )
+  const current = credentialsOf(admins.settings, desiredGeneration(mergeHistories(documents)))
+  function hasCurrent({ clusterId }: ClusterSettings): boolean {
+    const verified = documents.flatMap((state) =>
+      verifiedCredentials(admins.settings, state, clusterId),
+    )
+    return error === null && includesCredentials(verified, current)
+  }
+  return [...new Set(started.filter((cluster) => !hasCurrent(cluster)).map(({ region }) => region))]
 }
 
 /**

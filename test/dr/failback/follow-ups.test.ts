@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util'
-import { expect, test } from '@jest/globals'
+import { describe, expect, test } from '@jest/globals'
 import { renderResults } from '../../../src/cli/views/command-result.js'
 import { failbackView, labelKeyQuestion } from '../../../src/cli/views/failover.js'
 import type { FailbackRequest, FailbackResult } from '../../../src/dr/failback/failback.js'
+import { rotateAdmins } from '../../../src/rotation/rotate-admins.js'
 import { commandsIn, expectScreen, textOf } from '../../assertions/screens.js'
 import { skipping } from '../../harness/skip.js'
-import { AP, B, EU, type Layout, US } from '../../world/layout.js'
+import { ADMIN_STATE, AP, B, EU, type Layout, US } from '../../world/layout.js'
 import { failBackOne } from '../../world/recovery.js'
 import { rotatedWorld, type World } from '../../world/world.js'
 import { failOverFromSource } from '../outage-steps.js'
@@ -34,8 +35,14 @@ function tasksOf({ next, findings }: FailbackResult): string[] {
   return [next, ...notes.map(({ remedy }) => remedy)].flatMap((step) => commandsIn(step)[0] ?? [])
 }
 
+function rotateAdminsOf(world: World): Promise<unknown> {
+  return world.run((family) => rotateAdmins(family, { confirm: world.confirm }))
+}
+
+/** Returns a world in which a failover has started the standby, which has missed the admins' rotation. */
 async function withStartedStandby(layout?: Layout): Promise<World> {
   const world = await rotatedWorld({ ...COLD_STANDBY, ...layout })
+  if (layout?.secondAdmin !== false) await rotateAdminsOf(world)
   await failOverFromSource(world, { start: [EU] })
   return world
 }
@@ -47,6 +54,35 @@ test('a failback from a started cluster is done, and names rotate admin before a
   expectScreen('failback-admins.txt', renderResults([result], failbackView()))
 })
 
+describe('a failback names no rotate admin', () => {
+  test('if the admins were never rotated', async () => {
+    const world = await rotatedWorld(COLD_STANDBY)
+    await failOverFromSource(world, { start: [EU] })
+    expect(tasksOf(await failBack(world))).toEqual([LAST_SYNC])
+  })
+
+  test('if their last rotation has reached the cold cluster', async () => {
+    const world = await withStartedStandby()
+    await failBack(world)
+    await rotateAdminsOf(world)
+    await failOverFromSource(world)
+    expect(tasksOf(await failBack(world))).toEqual([LAST_SYNC])
+  })
+
+  test("unless it can't read admin-state at its end", async () => {
+    const world = await rotatedWorld(COLD_STANDBY)
+    await failOverFromSource(world, { start: [EU] })
+    world.calls.at(
+      { name: 'GetSecretValue', secret: ADMIN_STATE },
+      (call) => {
+        if (world.state(EU)?.outages.at(-1)?.ended && !world.state(EU)?.lease) call.fault = 'deny'
+      },
+      'always',
+    )
+    expect(tasksOf(await failBack(world))).toContain(ROTATE_ADMIN)
+  })
+})
+
 test('a failback with CMU ends with copying keys by hand', async () => {
   const result = await failBack(await withStartedStandby({ utility: 'cmu', secondAdmin: false }))
   expectScreen('failback-cmu.txt', renderResults([result], failbackView()))
@@ -55,6 +91,7 @@ test('a failback with CMU ends with copying keys by hand', async () => {
 test('an unfinished rotation comes before rotate admin and the last sync', async () => {
   const clusters = [...(COLD_STANDBY.clusters ?? []), { region: AP, hsms: 2 }]
   const world = await rotatedWorld({ ...COLD_STANDBY, clusters })
+  await rotateAdminsOf(world)
   await world.change('rotate', { pauseBefore: AP })
   await failOverFromSource(world, { start: [EU] })
   expect(tasksOf(await failBack(world))).toEqual([
