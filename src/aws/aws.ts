@@ -46,7 +46,7 @@ export interface Aws {
   /** Signs in, and returns an SNS client for the scope's Region. */
   sns(scope: AwsScope): Promise<SNSClient>
   /**
-   * Returns the ARN of the signed-in identity.
+   * Returns the ARN of the signed-in identity. It asks AWS only once for each scope.
    * @throws {LockstepError} one of the `AWS_` codes
    */
   fetchCallerArn(scope: AwsScope): Promise<string>

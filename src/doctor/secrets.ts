@@ -35,14 +35,14 @@ async function checkStateAndLabels(
   const { kind, value } = family.settings.state
   if (!STATE_KINDS[kind].isAwsSecret) return message
   const secret = family.secretNamed(value, family.scopeOf(region))
-  const labels = [STAGING_LABELS.keys, LAST_STATE_LABEL]
+  const labels = [...Object.values(STAGING_LABELS), LAST_STATE_LABEL]
   const error = await catchExpected(settleAll(labels.map((label) => secret.read(label))))
   if (!(error instanceof LockstepError)) return message
   if (!hasCode(error, 'AWS_DENIED')) throw error
   return {
     unchecked: new Message(
       `a policy denies other labels than AWSCURRENT of ${secret.label}`,
-      `Allow ${formatList(labels)}. Otherwise a deleted key may come back, and a damaged state is harder to restore.`,
+      `Allow ${formatList(labels)}. Otherwise a deleted key may come back, the history lacks runs, and a damaged state is harder to restore.`,
     ),
   }
 }

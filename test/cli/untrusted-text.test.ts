@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { gunzipSync, gzipSync } from 'node:zlib'
 import {
   GetSecretValueCommand,
   PutSecretValueCommand,
@@ -24,6 +25,7 @@ import { commandsIn } from '../assertions/screens.js'
 import { run } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { accessTo, fleetFixture, simulate } from '../harness/simulator.js'
+import { JOURNAL } from '../world/calls.js'
 import { US } from '../world/layout.js'
 
 const PASSWORD = 'TEST-old-1'
@@ -70,7 +72,8 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
     const state = JSON.parse(stored.SecretString ?? '')
     state.lease = { holder: hostile, until: new Date(Date.now() + 3_600_000).toISOString() }
     Object.assign(state.decisions[0], {
-      at: new Date().toISOString(),
+      // This is after the repair, whose entry in the journal would otherwise stand for it.
+      at: new Date(Date.now() + 60_000).toISOString(),
       by: hostile,
       reason: hostile,
     })
@@ -107,6 +110,31 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
     await run('dr:failback -y --take-over --out', record)
     expectHarmless(await readFile(record, 'utf8'))
     expect(await readFile(events, 'utf8')).not.toContain(PASSWORD)
+  })
+
+  test('in a journal', async () => {
+    await run('rotate:start -y --pause-before eu-west-1')
+    const version = { SecretId: STATE, VersionStage: JOURNAL }
+    const journal = JSON.parse(
+      (await client.send(new GetSecretValueCommand(version))).SecretString ?? '',
+    )
+    const [paused] = JSON.parse(gunzipSync(Buffer.from(journal.runs, 'base64')).toString())
+    for (const field of ['by', 'host', 'reason', 'code', 'problem', 'user']) paused[field] = hostile
+    const forged = [
+      paused,
+      { ...paused, id: 'other', kind: hostile, result: hostile, reached: [hostile] },
+    ]
+    journal.runs = gzipSync(JSON.stringify(forged)).toString('base64')
+    const SecretString = JSON.stringify(journal)
+    await client.send(
+      new PutSecretValueCommand({ SecretId: STATE, SecretString, VersionStages: [JOURNAL] }),
+    )
+    for (const command of ['history', 'history --json', 'status', 'status --json'])
+      expectHarmless(await outputOf(command))
+    for (const path of ['history.html', 'history.csv'].map((name) => join(fleet.dir, name))) {
+      await run('history --out', path)
+      expectHarmless(await readFile(path, 'utf8'))
+    }
   })
 
   test("in a secret's key", async () => {

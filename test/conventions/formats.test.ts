@@ -17,6 +17,12 @@ import {
 } from '../../src/dr/record/record-schema.js'
 import { unchangedResult } from '../../src/family/results/command-result.js'
 import { STATE_FORMAT, stateSchema } from '../../src/family/state/document.js'
+import {
+  JOURNAL_FORMAT,
+  type JournalRun,
+  journalRunsSchema,
+  journalSchema,
+} from '../../src/family/state/journal.js'
 import { KEY_MEMORY_FORMAT, keyMemorySchema } from '../../src/family/state/key-memory.js'
 import { wasRefused } from '../../src/family/state/refusals.js'
 import { rotateAdmins } from '../../src/rotation/rotate-admins.js'
@@ -25,6 +31,8 @@ import { commandsIn, stepText } from '../assertions/screens.js'
 import { checkedWorld, overwriteMemory, sync } from '../family/keys/key-steps.js'
 import { projectPath } from '../harness/project.js'
 import { skipping } from '../harness/skip.js'
+import { JOURNAL } from '../world/calls.js'
+import { journaledChange, readHistoryIn } from '../world/journal.js'
 import { A, ADMIN_STATE, AP, EU, STATE, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
 import { rotatedWorld, World } from '../world/world.js'
@@ -34,6 +42,8 @@ const FIXTURES = readdirSync(projectPath('fixtures/formats'))
 test.each([
   ['state', STATE_FORMAT, stateSchema],
   ['key-memory', KEY_MEMORY_FORMAT, keyMemorySchema],
+  ['journal', JOURNAL_FORMAT, journalSchema],
+  ['journal-runs', JOURNAL_FORMAT, journalRunsSchema],
   ['record', RECORD_FORMAT, recordSchema],
 ] as const)("the %s's schema is that of format %d, and each format has an example", (name, format, schema) => {
   const published = readFileSync(projectPath(`docs/formats/${name}-${format}.schema.json`), 'utf8')
@@ -130,6 +140,40 @@ test.each(
     hmac: 'deleted',
     new: 'new',
   })
+})
+
+describe('a journal', () => {
+  test.each(
+    FIXTURES.filter((file) => /^journal-\d/.test(file)),
+  )('like %s is listed whole, also after a run was added', async (file) => {
+    const world = await rotatedWorld()
+    writeJournal(world, fixture(file))
+    await journaledChange(world, 'repair')
+    const stored: JournalRun[] = JSON.parse(fixture(file.replace('-', '-runs-')))
+    const { runs, families } = await readHistoryIn(world, { skip: skipping(US, AP) })
+    expect(runs.toReversed().slice(0, stored.length)).toMatchObject(
+      stored.map(({ id: _id, savedAt: _savedAt, stops: _stops, ...run }) => run),
+    )
+    expect(families[0]?.gaps.map(({ cause }) => cause)).toEqual(
+      expect.arrayContaining(['before-journal', 'routine-dropped', 'too-many-runs']),
+    )
+  })
+
+  test('of a newer format is left alone, and is a gap in the history', async () => {
+    const world = await rotatedWorld()
+    writeJournal(world, '{"format":2}')
+    await journaledChange(world, 'repair')
+    expect(world.cloud.read(EU, STATE, JOURNAL)).toBe('{"format":2}')
+    expect((await readHistoryIn(world)).families[0]?.journalErrors).toMatchObject([{ region: EU }])
+  })
+
+  function writeJournal(world: World, SecretString: string): void {
+    world.cloud.send(EU, 'PutSecretValue', {
+      SecretId: STATE,
+      SecretString,
+      VersionStages: [JOURNAL],
+    })
+  }
 })
 
 describe('a record', () => {

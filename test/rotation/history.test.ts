@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import { historyTable } from '../../src/cli/views/history.js'
+import { changesTable } from '../../src/cli/views/history.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { readStatus } from '../../src/status/status-report.js'
 import { errorOf } from '../assertions/errors.js'
@@ -213,6 +213,6 @@ function endTimesOf(world: World): unknown[] {
 
 /** Returns what was done and how it ended, oldest first. */
 async function readHistory(world: World): Promise<unknown[]> {
-  const { rows } = historyTable((await world.run(readStatus)).history, true)
+  const { rows } = changesTable((await world.run(readStatus)).history)
   return rows.map(([, what, result]) => `${what}, ${result}`).reverse()
 }

@@ -5,7 +5,7 @@ import type { Credential } from '../../src/core/model/password.js'
 import type { Secret } from '../../src/core/text/secret.js'
 import { includesCredentials } from '../../src/family/secrets/credentials.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
-import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
+import { type Call, HSM_WRITES, isHook, JOURNAL } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
 import {
   ADMIN_SECRET,
@@ -143,6 +143,7 @@ export class Checker {
   onCall(call: Call, run: StartedCommand): void {
     const { name, region = '', outcome, user, secret } = call
     if (run.skip.includes(region)) this.fail(1, `run ${call.pid} calls ${region}, which it skips`)
+    if (call.label === JOURNAL) return
     this.done.onCall(call, run)
     this.deletions.onCall(call, run)
     // The key memory shares the state's secret, but the checkers below mean only the state.

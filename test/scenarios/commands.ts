@@ -1,4 +1,5 @@
 import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
+import type { JournaledResult } from '../../src/cli/run-tracker.js'
 import { changeView } from '../../src/cli/views/change-result.js'
 import { resultNotice } from '../../src/cli/views/command-result.js'
 import type { LockstepError } from '../../src/core/errors/errors.js'
@@ -112,12 +113,14 @@ export interface Claims {
 /**
  * Runs a command line through the function that the real command calls, and returns its claims.
  * @param onPlan gets each plan that the command shows
+ * @param keep gets the result of a change, as the journal does, and returns it
  */
 export async function runCommand(
   context: ScenarioContext,
   family: FamilyContext,
   line: CommandLine,
   onPlan: (plan: PlanSummary) => void,
+  keep: <Result extends JournaledResult>(result: Result) => Result,
 ): Promise<Claims> {
   const { world } = context
   const { command, retry, adminLogin, noKeys, current = [], answersAfterMs } = line
@@ -158,7 +161,7 @@ export async function runCommand(
       const families = await asFamilies(family, skip)
       const results = await syncKeys(families, { from, to, yes, restore, dryRun: false, confirm })
       const [result] = results as [KeySyncResult | FailedResult]
-      const { outcome: summary, error, next } = result
+      const { outcome: summary, error, next } = keep(result)
       const sync =
         result instanceof FailedResult
           ? {}
@@ -166,11 +169,12 @@ export async function runCommand(
       return { ...claimsOf(null, null), summary, error, next, ...sync, shown: result }
     }
     case 'admin':
-      return claimsOf(await rotateAdmins(family, request), null)
+      return claimsOf(keep(await rotateAdmins(family, request)), null)
     case 'job': {
       const result = line.neighbor
         ? await rotateWithNeighbor(context, family, request)
         : await rotateIfDue(family, request)
+      keep(result)
       if (result.reason === undefined) return claimsOf(result, null)
       return {
         ...claimsOf(null, null),
@@ -185,7 +189,12 @@ export async function runCommand(
         keys: !noKeys,
         confirmKeys: () => family.clock.wait(answersAfterMs ?? 0).then(() => !line.declinesKeys),
       })
-      const claims = claimsOf(result.change, null, ['skipped', 'pending', 'changing', 'behind'])
+      const claims = claimsOf(keep(result).change, null, [
+        'skipped',
+        'pending',
+        'changing',
+        'behind',
+      ])
       // It says nothing new of a Region that it has left alone, beyond what its check has found.
       const staged = stagedRegions(family.clock as Process)
       const repaired = claims.repaired.filter((region) => staged.includes(region))
@@ -205,7 +214,9 @@ export async function runCommand(
     }
     case 'failover': {
       const places = { lost: skip.regions, skip: skipping(...skip.hsms) }
-      const { outcome, error, regions, next } = await failOverOne(family, { ...request, ...places })
+      const { outcome, error, regions, next } = keep(
+        await failOverOne(family, { ...request, ...places }),
+      )
       const done = outcome === 'done'
       const working = regions.filter(({ works, hsms }) => works || (done && hsms !== 0)).map(nameOf)
       return {
@@ -220,7 +231,7 @@ export async function runCommand(
       }
     }
     default:
-      return claimsOf(await change(family, command, request), null)
+      return claimsOf(keep(await change(family, command, request)), null)
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Secret } from '../../src/core/text/secret.js'
-import type { Call } from '../world/calls.js'
+import { type Call, JOURNAL } from '../world/calls.js'
 import { ADMIN_STATE, FIRST_PASSWORD, KEY_MEMORY, STATE } from '../world/layout.js'
 import { BEGINNING } from '../world/virtual-time.js'
 import type { World } from '../world/world.js'
@@ -22,14 +22,14 @@ export class Log {
   addCall(call: Call): void {
     if (/^(Get|Describe|list|open|quorum|ping)/.test(call.name)) return
     const { region = '', secret } = call
-    const isState = call.label !== KEY_MEMORY && (secret === STATE || secret === ADMIN_STATE)
+    const isState = !isBesideState(call) && (secret === STATE || secret === ADMIN_STATE)
     const state = isState ? ` (${this.#formatState(region, secret)})` : ''
     this.add(`    run ${call.pid}: ${this.formatCall(call)}: ${call.outcome ?? 'lost'}${state}`)
   }
 
   /** Formats a call, such as `login app_crypto p2 eu-west-1 hsm-bbbbbbbbbbc`. */
   formatCall({ name, user, password, key, secret, label, region, hsmIds }: Call): string {
-    const stored = label === KEY_MEMORY ? label : secret
+    const stored = isBesideState({ label }) ? label : secret
     const words = [name, user, password && this.aliasOf(password), key, stored, region, hsmIds]
     return words.filter((word) => word !== undefined).join(' ')
   }
@@ -59,6 +59,10 @@ export class Log {
     const outage = outages.at(-1)?.ended === null && `lost ${outages.at(-1)?.lost}`
     return [...facts, ...marks, outage].filter(Boolean).join(', ')
   }
+}
+
+function isBesideState({ label }: Pick<Call, 'label'>): boolean {
+  return label === KEY_MEMORY || label === JOURNAL
 }
 
 /** Returns a value's position in a list, counted from 1. A new value is appended first. */

@@ -117,6 +117,8 @@ export interface PlayedScenario {
   readonly edits: readonly SettingsEdit[]
   /** What has become of its deleted keys. */
   readonly keyEvents: readonly string[]
+  /** For each run that has changed something, whether the history lists it, or why not. */
+  readonly historyEvents: readonly string[]
 }
 
 /** The two ways in which a person recovers from a scenario's trouble. */
@@ -152,7 +154,8 @@ async function playWithRecovery(
   if (checker.violation === null) await endFaults(scenario)
   if (checker.violation === null) await RECOVERIES[recovery](scenario)
   if (checker.violation === null) await checker.done.runChecks()
-  const leak = findLeak(world)
+  const runs = checker.violation === null ? await scenario.history.compare(scenario.runs) : []
+  const leak = findLeak(world, runs)
   if (leak !== null) checker.fail(7, leak)
   return {
     violation: checker.violation,
@@ -160,6 +163,7 @@ async function playWithRecovery(
     usedExceptions: checker.restarts.usedExceptions,
     edits: editor.made,
     keyEvents: checker.deletions.events,
+    historyEvents: scenario.history.events,
   }
 }
 

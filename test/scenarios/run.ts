@@ -25,13 +25,16 @@ if (scenarios > 1) Error.stackTraceLimit = 0
 const failed: number[] = []
 const exceptions = new Map<string, number>()
 const keyCounts = new Map<string, number>()
+const runCounts = new Map<string, number>()
 let played = 0
 let edited = 0
 while (played < scenarios && !(values.bail && failed.length > 0)) {
   const seed = firstSeed + played
-  const { violation, lines, usedExceptions, edits, keyEvents } = await playScenario(seed)
+  const { violation, lines, usedExceptions, edits, keyEvents, historyEvents } =
+    await playScenario(seed)
   for (const name of usedExceptions) exceptions.set(name, (exceptions.get(name) ?? 0) + 1)
   for (const name of keyEvents) keyCounts.set(name, (keyCounts.get(name) ?? 0) + 1)
+  for (const name of historyEvents) runCounts.set(name, (runCounts.get(name) ?? 0) + 1)
   played += 1
   if (edits.length > 0) edited += 1
   const users = await playUsersScenario(seed)
@@ -44,6 +47,7 @@ while (played < scenarios && !(values.bail && failed.length > 0)) {
 
 console.log(`Regions that a run has left stopped, by exception: ${formatCounts(exceptions)}`)
 console.log(`Deleted keys: ${formatCounts(keyCounts)}`)
+console.log(`Runs that have changed something: ${formatCounts(runCounts)}`)
 console.log(`Scenarios that have edited the settings: ${edited}`)
 console.log(`${played - failed.length} of ${played} scenarios have kept the promises.`)
 if (failed.length > 0) {

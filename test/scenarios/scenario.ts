@@ -5,7 +5,7 @@ import { Secret } from '../../src/core/text/secret.js'
 import type { ClusterSettings } from '../../src/family/settings/settings.js'
 import type { PlanSummary } from '../../src/rotation/model/change.js'
 import { again } from '../assertions/screens.js'
-import { isHook } from '../world/calls.js'
+import { isHook, JOURNAL } from '../world/calls.js'
 import { ADMIN_PASSWORD, type Layout, US } from '../world/layout.js'
 import { MAX_READ_LAG_MS, World } from '../world/world.js'
 import { WRONG_ADMIN_PASSWORD } from './admin-checker.js'
@@ -18,6 +18,7 @@ import {
   type StartedCommand,
 } from './commands.js'
 import { planEdits, SettingsEditor } from './edits.js'
+import { HistoryChecker } from './history-checker.js'
 import { Log } from './log.js'
 import { Random } from './random.js'
 import { randomLayout } from './random-layout.js'
@@ -53,6 +54,7 @@ export class Scenario {
   readonly world: World
   readonly log: Log
   readonly checker: Checker
+  readonly history: HistoryChecker
   readonly editor: SettingsEditor
   readonly deletions: DeletionPlan
   readonly runs: StartedCommand[] = []
@@ -76,7 +78,13 @@ export class Scenario {
     cloud.secrets.setReadLag(null, readLagMs)
     cloud.provisionMs = random.chance(0.02) ? random.pick([6, 40]) * 60_000 : PROVISION_MS
     const hookMs = random.pick([latencyMs, latencyMs, 20_000, MAX_HOOK_MS])
-    calls.latencyMs = (call) => random.upTo(isHook(call) ? hookMs : latencyMs)
+    this.history = new HistoryChecker(this.world, seed, (reason) =>
+      this.checker.fail('of the history', reason),
+    )
+    calls.latencyMs = (call) =>
+      call.label === JOURNAL
+        ? this.history.random.upTo(latencyMs)
+        : random.upTo(isHook(call) ? hookMs : latencyMs)
     calls.onArrived = (call) => {
       if (this.checker.violation !== null) return
       this.log.addCall(call)
@@ -107,10 +115,21 @@ export class Scenario {
           line.command === 'job' || (line.retry && added?.['retry'])
             ? { type: 'flag-not-allowed' }
             : again(added)
-        const result = await runCommand(this, family, line, onPlan).catch((error: Error) => error)
+        const journal = this.history.openJournal(family, line)
+        const result = await runCommand(
+          this,
+          family,
+          line,
+          (plan) => {
+            journal.notePlan(plan)
+            onPlan(plan)
+          },
+          journal.keep,
+        ).catch((error: Error) => error)
         if (process.state === 'killed') return result
         log.add(`run ${process.pid} ends: ${formatResult(result)}`)
         checker.onRunEnd(run, result)
+        await journal.close(result)
         return result
       },
       {

@@ -16,5 +16,6 @@ export interface Violation {
     | 'of the schedule'
     | 'of the command'
     | 'of the plan'
+    | 'of the history'
   readonly reason: string
 }

@@ -1,5 +1,8 @@
 import type { Secret } from '../../src/core/text/secret.js'
 
+/** The staging label of the journal, in the state's secret. */
+export const JOURNAL = 'LOCKSTEP_LOG'
+
 /** The description of a call to AWS, an HSM, a hook or a signer. */
 export interface CallDetails {
   /** AWS's action (`PutSecretValue`), a session's method (`open`, `login`) or a hook's name. */
@@ -85,8 +88,10 @@ export function isHook({ name }: Call): boolean {
 
 /** Records the calls of all runs, and injects faults into them. */
 export class Calls {
-  /** Every call so far, oldest first. */
+  /** Every call so far, oldest first, except those for a journal. */
   readonly all: Call[] = []
+  /** The calls for a journal, which no change depends on. Only a pattern with its label matches them. */
+  readonly forJournal: Call[] = []
   /** Returns how long a call takes to arrive. A test may replace it. */
   latencyMs = (_call: Call): number => 50
   /** How long a late call takes to arrive. It must be less than the response timeout. */
@@ -97,7 +102,8 @@ export class Calls {
 
   /** Returns the calls so far that match. */
   matching(pattern: CallPattern): Call[] {
-    return this.all.filter((call) => matches(call, pattern))
+    const calls = pattern.label === JOURNAL ? this.forJournal : this.all
+    return calls.filter((call) => matches(call, pattern))
   }
 
   /** The calls so far that change a user on an HSM. */
@@ -134,12 +140,14 @@ export class Calls {
 
   /** Records a call that is being sent, and gives it its fault. */
   add(call: Call): void {
-    this.all.push(call)
+    if (call.label === JOURNAL) this.forJournal.push(call)
+    else this.all.push(call)
     for (const listener of this.#listeners) listener(call)
   }
 }
 
 function matches(call: Call, pattern: CallPattern): boolean {
+  if (call.label === JOURNAL && pattern.label !== JOURNAL) return false
   let key: keyof CallPattern
   for (key in pattern) if (call[key] !== pattern[key]) return false
   return true

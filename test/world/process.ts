@@ -24,6 +24,10 @@ export class Process<Result = unknown> implements Clock, Io {
   readonly events: RunEvent[] = []
   /** A callback that gets each event as the run reports it. */
   onEvent = (_event: RunEvent): void => undefined
+  /** The writer of the journal, which gets each event too, if the test keeps one. */
+  journal: { apply(event: RunEvent): void } | undefined
+  /** When it has ended or was killed, in milliseconds since 1970. */
+  stoppedAt = Infinity
   /** The open sessions with HSMs, which a kill closes. */
   readonly sessions = new Set<OpenSession>()
   readonly #interrupt = new AbortController()
@@ -95,6 +99,7 @@ export class Process<Result = unknown> implements Clock, Io {
   /** Sends SIGKILL. Calls that are on their way still arrive. */
   kill(): void {
     if (this.state === 'ended') return
+    this.stoppedAt = Math.min(this.stoppedAt, this.time.now())
     this.state = 'killed'
     for (const session of this.sessions) session.close()
   }
@@ -115,6 +120,7 @@ export class Process<Result = unknown> implements Clock, Io {
     )
     if (this.state === 'killed') return
     this.end = end
+    this.stoppedAt = this.time.now()
     this.state = 'ended'
   }
 
@@ -132,6 +138,7 @@ export class Process<Result = unknown> implements Clock, Io {
   /** Records an event, and passes it to `onEvent`. */
   report(event: RunEvent): void {
     this.events.push(event)
+    this.journal?.apply(event)
     this.onEvent(event)
   }
 

@@ -19,7 +19,7 @@ import {
   verdictOnChecks,
   worstLast,
 } from './check.js'
-import { historyTable } from './history.js'
+import { changesTable } from './history.js'
 import { describePasswordAge } from './status.js'
 import { renderSteps } from './step.js'
 
@@ -71,7 +71,7 @@ export function renderCheckPage(
       `Users: ${check.users.map(userName).join(', ') || 'not known'}`,
       checkedRegionsTable(check, true),
       check.password ? describePasswordAge(check.password) : '',
-      historyTable(check.history, true),
+      changesTable(check.history),
     ])
   })
   const simulated = families.some((family) => family.simulated)

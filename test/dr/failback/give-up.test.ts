@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { renderResults } from '../../../src/cli/views/command-result.js'
 import { failbackView } from '../../../src/cli/views/failover.js'
-import { historyTable } from '../../../src/cli/views/history.js'
+import { changesTable } from '../../../src/cli/views/history.js'
 import { renderIncidentPage } from '../../../src/cli/views/incident-page.js'
 import { renderPlans } from '../../../src/cli/views/plan.js'
 import type { RegionName } from '../../../src/core/ids.js'
@@ -33,7 +33,7 @@ describe('a lost Region that lockstep.yaml no longer names', () => {
       '',
       ...renderResults([result], failbackView()),
       '',
-      historyTable(result.change?.status.history ?? [], false),
+      changesTable(result.change?.status.history ?? []),
     ])
   })
 

@@ -107,7 +107,9 @@ test("a drill whose standby AWS doesn't let start is recorded as failed, and its
   expect(text).toContain('The failover (command 1) failed: AWS denied CreateHsm')
   expect(text).not.toMatch(/recovered|left something to do/)
 
-  expect((await drill.run('history payments')).stdout).toMatch(/failover from \S+ +ended/)
+  expect((await drill.run('history payments')).stdout).toMatch(
+    /failover from \S+ +partial: AWS denied/,
+  )
   const { history } = JSON.parse((await drill.run('history payments --json')).stdout)
   expect(history).toMatchObject([{ result: 'done' }, { result: 'done' }])
 })

@@ -353,9 +353,12 @@ async function expectStandbyToWork(team: Team): Promise<void> {
 }
 
 async function expectSameHistory(team: Team, work: () => Promise<unknown>): Promise<void> {
-  const readEntries = async () => JSON.parse(await team.run('history --json')).history
+  async function readEntries() {
+    const { history, runs, gaps } = JSON.parse(await team.run('history --json'))
+    return { history, runs, gaps }
+  }
   const before = await readEntries()
-  expect(before.length).toBeGreaterThan(1)
+  expect(before.history.length).toBeGreaterThan(1)
   await work()
   expect(await readEntries()).toEqual(before)
 }

@@ -1,0 +1,92 @@
+// Which commands keep their runs in the history, and how `history` shows several families.
+
+import { readFile, writeFile } from 'node:fs/promises'
+import { hostname } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from '@jest/globals'
+import type { HistoryReport } from '../../src/status/history-report.js'
+import { runOnFleet } from '../harness/in-process-command.js'
+import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { A, B, EU, US } from '../world/layout.js'
+import { simulateSharedClusters } from './shared-clusters.js'
+
+afterAll(runUtilitiesInProcess())
+
+test('every command that changes a family is listed with its reason, and no dry run', async () => {
+  await using team = await openTeam()
+  const setPassword = 'users:set-password p1 --user batch --password env:NEW'
+  await team.run('rotate:start --all --yes --reason CHG-1')
+  await team.run('repair --all --yes --reason INC-2')
+  await team.run(`${setPassword} --dry-run`)
+  await team.run(`${setPassword} --to ${EU} --yes --reason HR-3`, 3)
+  await team.run(`${setPassword} --yes --reason HR-4`)
+  await team.run('users:set-password p1 --user nobody --password env:NEW --yes', 3)
+  await team.run('repair p2 --dry-run')
+  await team.run('keys:sync --all --yes --reason idle')
+  await team.run('rotate:resume p2 --yes --reason INC-5')
+
+  const { runs }: HistoryReport = JSON.parse(await team.run('history --all --json'))
+  const rows = runs.map(({ family, kind, user, result, reason }) =>
+    [family, kind, user, result, reason].filter(Boolean).join(' '),
+  )
+  expect(rows.sort()).toEqual([
+    'p1 repair done INC-2',
+    'p1 rotate done CHG-1',
+    'p1 set-password CU:batch done HR-4',
+    'p1 set-password CU:batch failed HR-3',
+    'p1 set-password CU:nobody failed',
+    'p2 repair done INC-2',
+    'p2 resume done INC-5',
+    'p2 rotate done CHG-1',
+  ])
+  expect(new Set(runs.map(({ host }) => host))).toEqual(new Set([hostname()]))
+})
+
+test("a family that can't be read is the first row of the CSV, and ends the command with 3", async () => {
+  await using team = await openTeam({ broken: { users: 7 } })
+  await team.run('repair p1 --current-password env:OLD --yes')
+  await team.run('history --all --out history.csv', 3)
+  const [, gap, row] = (await readFile(join(team.dir, 'history.csv'), 'utf8')).split('\n')
+  expect(gap).toContain('"broken","gap in the history"')
+  expect(row).toContain('"p1","repair')
+  expect(await team.run('history p1 --since 2999-01-01 --out history.html')).toContain(
+    'Found no run',
+  )
+})
+
+test("a change without a family says that its reason isn't kept", async () => {
+  await using team = await openTeam()
+  const { stderr } = await runOnFleet(
+    team.host,
+    `users:set-password --cluster ${US}/${A} --user batch --password env:NEW --admin-password env:ADMIN --yes --reason HR-1`,
+  )
+  expect(stderr).toContain('--reason is not kept')
+})
+
+/** Simulates the families p1 and p2, whose clusters also have the user `batch`. */
+async function openTeam(otherFamilies: object = {}) {
+  const fleet = await simulateSharedClusters(['p1', 'p2', 'batch'])
+  const defaults = {
+    source: `${US}/${A}`,
+    destinations: [`${EU}/${B}`],
+    'admin-password': 'env:ADMIN',
+  }
+  const families = {
+    p1: { users: ['p1'], state: 'secretsmanager:p1' },
+    p2: { users: ['p2'], state: 'secretsmanager:p2' },
+    ...otherFamilies,
+  }
+  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify({ defaults, families }))
+  const env = { ...fleet.env, ADMIN: 'TEST-officer-1', OLD: 'TEST-old-1', NEW: 'TEST-new-2' }
+  const host = { cwd: fleet.dir, env }
+  return {
+    host,
+    dir: fleet.dir,
+    async run(line: string, expectedCode = 0): Promise<string> {
+      const { exitCode, stdout, stderr } = await runOnFleet(host, line)
+      expect({ line, exitCode, stderr }).toMatchObject({ exitCode: expectedCode })
+      return stdout
+    },
+    [Symbol.asyncDispose]: fleet.stop,
+  }
+}
