@@ -3,11 +3,13 @@ import { LockstepError } from '../../src/core/errors/errors.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import { FailedResult } from '../../src/family/results/command-result.js'
 import type { PlanSummary } from '../../src/rotation/model/change.js'
+import { CURRENT } from '../../src/simulator/aws/secret-versions.js'
 import type { HistoryGap } from '../../src/status/history-gaps.js'
 import type { RunEntry } from '../../src/status/run-entries.js'
 import { skipping } from '../harness/skip.js'
 import { type Call, HSM_WRITES, isHook, JOURNAL } from '../world/calls.js'
 import { COMMAND_NAMES, openJournal, readHistoryIn } from '../world/journal.js'
+import { STATE } from '../world/layout.js'
 import type { Process } from '../world/process.js'
 import { MAX_READ_LAG_MS, type World } from '../world/world.js'
 import type { CommandLine, StartedCommand } from './commands.js'
@@ -51,8 +53,10 @@ export class HistoryChecker {
   readonly random: Random
   /** For each run that has changed something, `listed`, or why it isn't. */
   readonly events: string[] = []
-  /** The outcome of each run that has ended, when it had that, and whether any Region had a state by then. */
-  readonly #ends = new Map<number, { outcome: string; at: number; hadState: boolean }>()
+  /** The outcome of each run that has ended, and when it had that. */
+  readonly #ends = new Map<number, { outcome: string; at: number }>()
+  /** The runs that began before any of their Regions had a state. */
+  readonly #stateless = new Set<number>()
   /** The Regions that are still lost at the end, and that the history says it leaves out. */
   #leftOut: readonly string[] = []
 
@@ -75,6 +79,15 @@ export class HistoryChecker {
   openJournal(family: FamilyContext, line: CommandLine): RunJournal {
     const { world } = this
     const { pid } = family.clock as Process
+    const stateWrites = { name: 'PutSecretValue', secret: STATE, label: CURRENT, outcome: 'done' }
+    const hadState = world.calls
+      .matching(stateWrites)
+      .some(
+        ({ region = '', sentAt }) =>
+          !line.skip.includes(region) && sentAt < world.time.now() - MAX_READ_LAG_MS,
+      )
+    // Every other command writes the states before it changes anything.
+    if (!hadState && ['sync', 'admin'].includes(line.command)) this.#stateless.add(pid)
     const writer =
       line.command === 'check'
         ? null
@@ -86,10 +99,7 @@ export class HistoryChecker {
             restores: Boolean(line.restore?.length),
           })
     const keep = <Result extends JournaledResult>(result: Result): Result => {
-      const hadState = world.settings.regions.some(
-        (region) => !line.skip.includes(region) && world.state(region) !== null,
-      )
-      this.#ends.set(pid, { outcome: result.outcome, at: world.time.now(), hadState })
+      this.#ends.set(pid, { outcome: result.outcome, at: world.time.now() })
       writer?.end(result)
       return result
     }
@@ -207,7 +217,7 @@ export class HistoryChecker {
     if (isStored.some(({ region = '' }) => !this.#leftOut.includes(region))) return null
     if (isStored.length > 0) return 'only in a lost Region'
     if (this.#hadTrouble(run)) return 'write failed'
-    if (!(end?.hadState ?? run.command !== 'admin')) return 'no state yet'
+    if (this.#stateless.has(pid)) return 'no state yet'
     if (isInGap(run, gaps)) return 'no version left'
     const isRoutine =
       run.command === 'sync' && run.answersAfterMs === undefined && !run.restore?.length
