@@ -178,14 +178,18 @@ test('only the family whose approvers must sign is notified of that', async () =
 })
 
 test.each([
-  ['has paged', true, ['payments critical', 'billing info', 'signing info']],
-  ['has no receiver', false, ['billing critical', 'signing info']],
-])('if the family in trouble %s, a job pages once', async (_, hasReceiver, expected) => {
+  ['has paged', ['200'], ['payments critical', 'billing info', 'signing info']],
+  ['has no receiver', [], ['billing critical', 'signing info']],
+  ['has a receiver that fails', ['500'], ['payments critical', 'billing critical', 'signing info']],
+])('if the family in trouble %s, a job pages once', async (_, statuses, expected) => {
   const io = new TerminalIo(new AbortController().signal)
   io.configure({ isJob: true })
   const outbox = new Outbox(io, 'rotate start')
   const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
-  outbox.addFamily(openFamily({ ...settings, ...(!hasReceiver && { notify: [] }) }, io), [])
+  const own = statuses.flatMap(
+    (status) => settingsWith({ notify: [`webhook:${webhook.url}/${status}`] }).notify ?? [],
+  )
+  outbox.addFamily(openFamily({ ...settings, notify: own }, io), [])
   outbox.send({ outcome: 'paused', code: 'HOOK_FAILED', lines: [] }, 'payments')
   for (const name of ['billing', 'signing']) {
     outbox.addFamily(openFamily({ ...settings, name }, io), [])
