@@ -1,6 +1,7 @@
 import type { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
 import type { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import type { SNSClient } from '@aws-sdk/client-sns'
+import { getOrCreate } from '../core/collections.js'
 import type { RegionName } from '../core/ids.js'
 import { shellQuote } from '../core/text/format.js'
 import type { ListingCache } from './listing-cache.js'
@@ -32,6 +33,8 @@ export interface AwsScope extends Identity {
 export interface Aws {
   /** The lists of clusters, backups and Regions that the families of `status` or `check` share. */
   readonly listingCache: ListingCache
+  /** The answers of `fetchCallerOrUnknown`, by `scopeKey`. */
+  readonly callerCache: Map<string, Promise<string>>
   /** The lost Regions that haven't answered in time, and that this command no longer waits for. */
   readonly timedOutRegions: ReadonlySet<RegionName>
   /** Adds a lost Region to `timedOutRegions`. */
@@ -46,7 +49,7 @@ export interface Aws {
   /** Signs in, and returns an SNS client for the scope's Region. */
   sns(scope: AwsScope): Promise<SNSClient>
   /**
-   * Returns the ARN of the signed-in identity. It asks AWS only once for each scope.
+   * Returns the ARN of the signed-in identity.
    * @throws {LockstepError} one of the `AWS_` codes
    */
   fetchCallerArn(scope: AwsScope): Promise<string>
@@ -82,10 +85,12 @@ export function scopeKey({ region, profile, roleArn }: AwsScope): string {
 
 /**
  * Returns the caller's ARN, or `unknown` on any error. The ARN is only informational, and a private
- * network may have no route to STS.
+ * network may have no route to STS. So a run asks only once, and waits only once.
  */
 export function fetchCallerOrUnknown(aws: Aws, scope: AwsScope): Promise<string> {
-  return aws.fetchCallerArn(scope).catch(() => 'unknown')
+  return getOrCreate(aws.callerCache, scopeKey(scope), () =>
+    aws.fetchCallerArn(scope).catch(() => 'unknown'),
+  )
 }
 
 /**

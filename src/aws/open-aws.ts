@@ -35,10 +35,10 @@ export function openAws(io: Io): Aws {
 /** Implements `Aws` with the AWS SDK. */
 class SdkAws implements Aws {
   readonly listingCache = new ListingCache()
+  readonly callerCache = new Map<string, Promise<string>>()
   readonly timedOutRegions = new Set<RegionName>()
   readonly #connections: AwsConnections
   readonly #signIn: SignIn
-  readonly #callers = new Map<string, Promise<string>>()
   readonly #secretsClients = new Map<string, SecretsManagerClient>()
 
   constructor(private readonly io: GuardedIo) {
@@ -80,12 +80,7 @@ class SdkAws implements Aws {
     return new SNSClient(await this.#clientOptions('sns', scope))
   }
 
-  fetchCallerArn(scope: AwsScope): Promise<string> {
-    // A plan, a state and a journal all name the caller, and a silent STS must delay only the first.
-    return getOrCreate(this.#callers, scopeKey(scope), () => this.#askForCaller(scope))
-  }
-
-  async #askForCaller(scope: AwsScope): Promise<string> {
+  async fetchCallerArn(scope: AwsScope): Promise<string> {
     const { GetCallerIdentityCommand, STSClient } = await import('@aws-sdk/client-sts')
     const client = new STSClient(await this.#clientOptions('sts', scope))
     try {

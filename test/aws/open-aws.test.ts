@@ -6,7 +6,7 @@ import { rootCertificates } from 'node:tls'
 import { inspect } from 'node:util'
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import nock from 'nock'
-import type { Aws, AwsScope } from '../../src/aws/aws.js'
+import { type Aws, type AwsScope, fetchCallerOrUnknown } from '../../src/aws/aws.js'
 import { describeClusters } from '../../src/aws/cloudhsm.js'
 import { describeCredentialSource, isTransient } from '../../src/aws/errors.js'
 import { openAws } from '../../src/aws/open-aws.js'
@@ -219,6 +219,14 @@ describe('signing in', () => {
     const requests = mockSts('eu-west-1')
     await accessKeyIdFor({ ...EU, roleArn: `arn:aws:iam::${role}` })
     expect(requests).toHaveLength(count)
+  })
+
+  test('after STS has failed, only what needs the caller asks again', async () => {
+    nock('https://sts.eu-west-1.amazonaws.com').post('/').reply(503)
+    expect(await fetchCallerOrUnknown(aws, EU)).toBe('unknown')
+    mockSts('eu-west-1')
+    expect(await fetchCallerOrUnknown(aws, EU)).toBe('unknown')
+    expect(await aws.fetchCallerArn(EU)).toBe(PERSON)
   })
 
   test("a role's session is named after the caller", async () => {

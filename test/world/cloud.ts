@@ -90,6 +90,7 @@ export class Cloud {
     const timedOutRegions = new Set<RegionName>()
     return {
       listingCache: new ListingCache(),
+      callerCache: new Map(),
       timedOutRegions,
       markTimedOut: (region) => timedOutRegions.add(region),
       cloudHsm: async ({ region }) => this.#client(CloudHSMV2Client.prototype, process, region),
