@@ -4,7 +4,8 @@ import { expect, test } from '@jest/globals'
 import { Secret } from '../../src/core/text/secret.js'
 import { errorOf } from '../assertions/errors.js'
 import { skipping } from '../harness/skip.js'
-import { AP, EU, STATE, US } from '../world/layout.js'
+import type { CallPattern } from '../world/calls.js'
+import { ADMIN, AP, EU, STATE, US, USER } from '../world/layout.js'
 import { rotatedWorld, World } from '../world/world.js'
 
 test('a repair starts a stopped Region whose state was emptied, and its plan says so', async () => {
@@ -17,6 +18,24 @@ test('a repair starts a stopped Region whose state was emptied, and its plan say
   expect(world.hooks).toEqual([`after-change ${AP}`])
   expect(world.applicationsWork(AP)).toBe(true)
   expect(plan?.stages.flat().filter(({ awaitsHook }) => awaitsHook)).toMatchObject([{ region: AP }])
+})
+
+test.each<[string, CallPattern]>([
+  ['fails at the login of its admin', { name: 'login', user: ADMIN }],
+  ['pauses in another Region', { name: 'setPassword', region: US }],
+])('the next repair starts that Region if the first %s', async (_, call) => {
+  const world = await rotatedWorld({ hooks: true })
+  world.calls.failAfterChange(AP)
+  await world.change('rotate')
+  world.cloud.write(AP, STATE, '{}')
+  world.hsms.lock(USER, US)
+  const mend = world.calls.at(call, 'drop-before', 'always')
+  await world.startChange('repair').stopped()
+  mend()
+  await world.time.pass(3_600_000)
+  expect(world.state(AP)).not.toBeNull()
+  await world.change('repair')
+  expect(world.applicationsWork(AP)).toBe(true)
 })
 
 test("a repair starts a family's only Region after its state was emptied", async () => {
@@ -40,11 +59,12 @@ test('a cold Region whose state was emptied gets no hook', async () => {
 })
 
 test.each([
-  ['has no value', null],
-  ["has the {} of AWS's console", '{}'],
-])('a joining Region whose secret %s gets no hook', async (_, text) => {
+  ['has no value', []],
+  ["has the {} of AWS's console", ['{}']],
+  ["has {} instead of a template's random value", ['Xk3placeholder', '{}']],
+])('a joining Region whose secret %s gets no hook', async (_, texts) => {
   const world = new World({ hooks: true })
-  if (text) world.cloud.write(EU, STATE, text)
+  for (const text of texts) world.cloud.write(EU, STATE, text)
   await world.change('repair', { skip: skipping(EU) })
   await world.change('repair')
   expect(world.hooks).toEqual([])

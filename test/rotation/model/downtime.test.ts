@@ -14,5 +14,5 @@ test.each([
   { kind: 'rehearsal', losesService: true, hasStopHook: false, downtime: 'stop' },
   { kind: 'admins', losesService: true, hasStopHook: true, downtime: 'none' },
 ] as const)('the downtime of $kind is $downtime if losesService is $losesService and hasStopHook is $hasStopHook', (row) => {
-  expect(chooseDowntime(KINDS[row.kind], { ...row, mayBeStopped: false })).toBe(row.downtime)
+  expect(chooseDowntime(KINDS[row.kind], row)).toBe(row.downtime)
 })
