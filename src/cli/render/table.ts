@@ -13,7 +13,12 @@ const MIN_COLUMN_WIDTH = 12
  * wrap between words. If that isn't enough, the last columns move to a second, indented line.
  */
 export function alignColumns(rows: readonly (readonly string[])[], width: number): string[] {
-  return layOut(rows, width).flat()
+  const lines = layOut(rows, width)
+  // Rows that both wrap and continue on further lines would run into each other.
+  const isTangled =
+    fitColumns(rows, width).length < (rows[0]?.length ?? 0) &&
+    lines.some(({ length }) => length > 2)
+  return isTangled ? lines.flatMap((row) => ['', ...row]).slice(1) : lines.flat()
 }
 
 /** Wraps a text between its words. */
