@@ -11,8 +11,9 @@ import { formatList } from '../core/text/format.js'
 import { sanitizeUntrusted } from '../core/text/printable.js'
 import type { FailbackResult } from '../dr/failback/failback.js'
 import type { FamilyContext } from '../family/context/family.js'
+import { HookFailure } from '../family/context/hooks.js'
 import type { ResultSummary } from '../family/results/command-result.js'
-import { countsAsStopped } from '../family/state/document.js'
+import { countsAsStopped, isAfterChangeOwed } from '../family/state/document.js'
 import type { JournalRun } from '../family/state/journal.js'
 import { currentOutage, declaredAt } from '../family/state/outages.js'
 import { JobOverlapError } from '../family/state/stored-state.js'
@@ -34,7 +35,7 @@ export interface JournaledCommand {
 
 /** A family's result, with those details that only some commands have. */
 export type JournaledResult = ResultSummary &
-  Partial<Pick<FailbackResult, 'findings' | 'reason' | 'keys' | 'lost' | 'returned'>>
+  Partial<Pick<FailbackResult, 'findings' | 'reason' | 'keys' | 'lost' | 'returned' | 'givenUp'>>
 
 /** The kinds of run that aren't named after the last word of their command. */
 const KINDS: Readonly<Partial<Record<string, string>>> = {
@@ -60,32 +61,40 @@ export class RunTracker {
   /** The user that a `users` command changes. */
   user: string | undefined
   readonly #id = randomBytes(6).toString('base64url')
-  readonly #at: string
+  /** When this family's turn has come. With `--all`, that may be hours after the command began. */
+  #at: string | undefined
+  #isGiven: boolean | undefined
   readonly #reached: RegionName[] = []
   readonly #stops: JournalRun['stops'] = []
-  /** The Regions whose stage has begun, and those in which `after-change` has succeeded. */
+  /** The Regions whose stage has begun. */
   readonly #staged = new Set<RegionName>()
-  readonly #restarted = new Set<RegionName>()
+  /** The Regions whose last `after-change` has failed. */
+  readonly #failedStarts = new Set<RegionName>()
 
   constructor(
     private readonly family: FamilyContext,
     private readonly command: JournaledCommand,
   ) {
     this.kind = KINDS[command.name] ?? command.name.replace(/.* /, '')
-    this.#at = isoTime(family.clock.now())
+    // A failover records its outage before any event.
+    if (this.kind === 'failover') this.#begin()
   }
 
-  /** Notes a plan, which tells whether a job rotates or resumes. */
-  notePlan({ isResume }: PlanSummary): void {
+  /** Notes a plan, which tells whether a job rotates or resumes, and where the password comes from. */
+  notePlan({ isResume, password }: PlanSummary): void {
     if (this.kind === 'rotate' && isResume) this.kind = 'resume'
+    if (this.kind === 'rotate') this.#isGiven = password === 'new'
   }
 
   /** Follows an event, and returns its Region if the run has just begun to change that. */
   apply(event: RunEvent): RegionName | null {
     const region = 'region' in event ? event.region : undefined
     if (event.type === 'stage-started') for (const name of event.regions) this.#staged.add(name)
-    if (event.type === 'phase-ended' && event.phase === 'after-change' && region)
-      this.#restarted.add(region)
+    if (CHANGE_EVENTS.includes(event.type)) this.#begin()
+    if ('phase' in event && event.phase === 'after-change' && region) {
+      if (event.type === 'phase-failed') this.#failedStarts.add(region)
+      else this.#failedStarts.delete(region)
+    }
     // A stage that begins hasn't written the state yet, so an earlier run has left any stop.
     this.#trackStops(event.type === 'stage-started')
     if (!region || !CHANGE_EVENTS.includes(event.type) || this.#reached.includes(region))
@@ -99,7 +108,7 @@ export class RunTracker {
     const { host, reason } = this.command
     return {
       id: this.#id,
-      at: this.#at,
+      at: this.#begin(),
       savedAt: isoTime(this.family.clock.now()),
       kind: this.kind,
       by: '',
@@ -111,6 +120,7 @@ export class RunTracker {
       reached: [...this.#reached],
       stops: structuredClone(this.#stops),
       user: this.user,
+      isGiven: this.#isGiven,
     }
   }
 
@@ -134,16 +144,23 @@ export class RunTracker {
       result: outcome,
       changed,
       regions: regions.length > 0 ? [...regions] : undefined,
+      givenUp: result.givenUp?.length ? [...result.givenUp] : undefined,
       keys: keys.length > 0 ? countKeys(keys) : undefined,
       isRoutine: isRoutine || undefined,
     }
+  }
+
+  /** Returns when the run began, which is now if it hasn't yet. */
+  #begin(): string {
+    this.#at ??= isoTime(this.family.clock.now())
+    return this.#at
   }
 
   /** Tells whether this is a failover that has recorded its outage, or has tried to. */
   #hasFailedOver({ lost = [] }: JournaledResult): boolean {
     if (this.kind !== 'failover') return false
     const outage = currentOutage(this.family.states.newestOwn().map(({ document }) => document))
-    return lost.length > 0 || (outage !== null && declaredAt(outage) >= Date.parse(this.#at))
+    return lost.length > 0 || (outage !== null && declaredAt(outage) >= Date.parse(this.#begin()))
   }
 
   /** Returns why a run isn't simply done. */
@@ -153,7 +170,15 @@ export class RunTracker {
     findings = [],
     reason,
   }: JournaledResult): Pick<JournalRun, 'code' | 'problem'> {
-    if (error) return { code: error.code, problem: error.text.headline }
+    if (error) {
+      // After a failed stage, the undo's hook may have failed too, which is why a Region is down.
+      const isOwnError = error instanceof HookFailure && error.hook === 'after-change'
+      const failed = isOwnError ? '' : formatList([...this.#failedStarts])
+      return {
+        code: error.code,
+        problem: `${error.text.headline}${failed && `, and then after-change failed in ${failed}`}`,
+      }
+    }
     if (outcome === 'done') return {}
     const finding = findings.find(({ severity }) => severity !== 'note')
     if (finding) return { code: finding.code, problem: finding.message.headline }
@@ -166,9 +191,7 @@ export class RunTracker {
     const now = isoTime(this.family.clock.now())
     for (const { region, document, wasEmptied } of this.family.states.newestOwn()) {
       // An emptied state may have forgotten a stop, which lasts until the hook has run.
-      const mayHaveForgotten =
-        wasEmptied && !this.#restarted.has(region) && this.family.settings.hooks['after-change']
-      const isStopped = countsAsStopped(document) || mayHaveForgotten
+      const isStopped = countsAsStopped(document) || (wasEmptied && isAfterChangeOwed(document))
       const open = this.#stops.find((stop) => stop.region === region && stop.to === null)
       if (open && !isStopped) open.to = now
       if (!open && isStopped && this.#staged.has(region) && this.#isRunning(region))

@@ -108,7 +108,8 @@ function withAll(steps: readonly Step[], name: 'repair' | 'rotate start'): Step[
   const command = new LockstepCommand(name, { all: true })
   return steps.flatMap((step) => {
     if (!named.includes(step)) return step
-    return step === named.at(-1) ? { ...step, command } : []
+    const instruction = step.instruction.replace('the family', 'the families')
+    return step === named.at(-1) ? { ...step, instruction, command } : []
   })
 }
 

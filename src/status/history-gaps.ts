@@ -3,7 +3,7 @@
 import { isoTime } from '../core/io/clock.js'
 import { formatDay } from '../core/text/format.js'
 import type { RegionState } from '../family/state/document.js'
-import { DAY_MS } from '../family/state/journal.js'
+import { DAY_MS, journalOfStates, mergeJournals } from '../family/state/journal.js'
 import type { JournalsRead, RunEntry } from './run-entries.js'
 
 /** A time during which runs may be missing. Times are UTC, ISO 8601. */
@@ -33,18 +33,17 @@ export interface HistoryGap {
  * @param now milliseconds since 1970
  */
 export function findGaps(
-  { runs, droppedUntil, errors }: JournalsRead,
+  journals: JournalsRead,
   rows: readonly RunEntry[],
   states: readonly RegionState[],
   now: number,
 ): HistoryGap[] {
+  const { runs, droppedUntil, errors } = journals
   // Another family's journal may have a rotation of the admins that they share.
   const unlisted = rows.filter(({ host, kind }) => host === null && kind !== 'rotate-admin')
   // A first repair leaves no entry in the states, but it does leave a password.
-  const traces = [
-    ...unlisted.map(({ at }) => at),
-    ...states.flatMap(({ generations }) => generations.map(({ createdAt }) => createdAt)),
-  ]
+  const { familySince } = mergeJournals([journals, journalOfStates(states)])
+  const traces = [...unlisted.map(({ at }) => at), ...(familySince ? [familySince] : [])]
   const beginning = runs[0]?.at
   if (beginning === undefined) {
     const isMissing = traces.length > 0 && errors.size === 0

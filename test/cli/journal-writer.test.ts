@@ -2,6 +2,7 @@
 
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, test } from '@jest/globals'
+import { renderHistory } from '../../src/cli/views/history.js'
 import { renderStatus } from '../../src/cli/views/status.js'
 import { type KeySyncRequest, syncKeys } from '../../src/key-sync/sync-keys.js'
 import type { KeySyncResult } from '../../src/key-sync/sync-result.js'
@@ -56,6 +57,31 @@ describe('the history', () => {
     await killInStop(world)
     expect((await runsOf(world)).at(-1)).toMatchObject({ result: 'unfinished', endedAt: null })
     expect(world.calls.matching(WRITE).map(({ region }) => region)).toEqual([US])
+  })
+
+  test("doesn't say that a killed run has left a Region stopped, which it may have started", async () => {
+    const world = await journaledWorld()
+    await killInStop(world)
+    expect(textOf(renderHistory(await readHistoryIn(world)))).toContain(`${US} for an unknown time`)
+  })
+
+  test('names both hooks if the undo has failed too', async () => {
+    const world = await journaledWorld()
+    world.calls.at({ name: 'before-change' }, 'partial')
+    world.calls.failAfterChange(US)
+    await journaledChange(world, 'rotate')
+    expect((await runsOf(world)).at(-1)?.problem).toMatch(
+      /before-change exited.*after-change failed in us-east-1$/,
+    )
+  })
+
+  test("dates a run from its change, and not from the person's look at the plan", async () => {
+    const world = await journaledWorld()
+    const startedAt = world.time.now()
+    await journaledChange(world, 'rotate', {
+      confirm: () => world.time.wait(HOUR_MS).then(() => true),
+    })
+    expect(Date.parse(`${(await runsOf(world)).at(-1)?.at}`) - startedAt).toBeGreaterThan(HOUR_MS)
   })
 
   test('has a failed run, but no idle or declined one, which takes no version', async () => {
@@ -198,10 +224,10 @@ describe('a failover', () => {
 })
 
 describe('a journal that hangs', () => {
-  test.each<[string, number, (world: World) => Promise<Process>]>([
-    ['rotation', 10_000, (world) => journaledChange(world, 'rotate')],
-    ['failover', 1_000, failOver],
-  ])('delays only the exit of a %s, by %d ms, and warns', async (_, waitMs, run) => {
+  test.each<[string, number, boolean, (world: World) => Promise<Process>]>([
+    ['rotation', 10_000, true, (world) => journaledChange(world, 'rotate')],
+    ['failover', 1_000, false, failOver],
+  ])('delays only the exit of a %s, by %d ms (warns: %s)', async (_, waitMs, warns, run) => {
     async function play(journalMs: number) {
       const world = await journaledWorld()
       world.calls.latencyMs = ({ label }) => (label === JOURNAL ? journalMs : 50)
@@ -213,7 +239,7 @@ describe('a journal that hangs', () => {
     expect(hanging.calls).toEqual(healthy.calls)
     expect(hanging.stoppedAt - healthy.stoppedAt).toBe(waitMs)
     expect(healthy.warnings).toEqual([])
-    expect(JSON.stringify(hanging.warnings)).toContain('The history may lack this run')
+    expect(JSON.stringify(hanging.warnings).includes('The history may lack this run')).toBe(warns)
   })
 
   test("in one Region doesn't keep a failover out of another", async () => {

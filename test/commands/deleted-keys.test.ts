@@ -1,6 +1,7 @@
 import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
+import type { HistoryReport } from '../../src/status/history-report.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { fleetFixture, simulate } from '../harness/simulator.js'
@@ -55,4 +56,13 @@ test('with a state in files, every listing is remembered, and both commands take
       })
     }
   }
+
+  const history = await runOnFleet({ env, cwd: fleet.dir }, 'history --json')
+  const { runs }: HistoryReport = JSON.parse(history.stdout)
+  const syncs = runs.filter(({ kind }) => kind === 'sync-keys').reverse()
+  expect(syncs.map(({ isRoutine, keys }) => [isRoutine, keys?.restored])).toEqual([
+    [true, 0],
+    [true, 0],
+    [undefined, 1],
+  ])
 })

@@ -1,6 +1,6 @@
 // Which commands keep their runs in the history, and how `history` shows several families.
 
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
@@ -40,6 +40,25 @@ test('every command that changes a family is listed with its reason, and no dry 
     'p2 rotate done CHG-1',
   ])
   expect(new Set(runs.map(({ host }) => host))).toEqual(new Set([hostname()]))
+})
+
+test('a pause and its resume are listed with the time that the Region was stopped', async () => {
+  const hooks = { 'before-change': 'true', 'after-change': 'test ! -e broken' }
+  await using team = await openTeam({ p1: { users: ['p1'], state: 'secretsmanager:p1', ...hooks } })
+  await writeFile(join(team.dir, 'broken'), '')
+  await team.run('rotate:start p1 --yes', 4)
+  await rm(join(team.dir, 'broken'))
+  await team.run('rotate:resume p1 --yes')
+
+  const { runs }: HistoryReport = JSON.parse(await team.run('history p1 --json'))
+  const [resume, pause] = runs
+  expect(pause).toMatchObject({ kind: 'rotate', isGiven: false, code: 'HOOK_FAILED' })
+  expect(pause?.stops).toContainEqual(expect.objectContaining({ region: US, to: null }))
+  expect(resume).toMatchObject({ kind: 'resume', result: 'done' })
+  expect(resume?.stops.map(({ region, to }) => [region, typeof to]).sort()).toEqual([
+    [EU, 'string'],
+    [US, 'string'],
+  ])
 })
 
 test("a family that can't be read is the first row of the CSV, and ends the command with 3", async () => {

@@ -102,6 +102,13 @@ describe('the history admits a gap', () => {
     )
   })
 
+  test('before a late journal, even once the states have forgotten that time', async () => {
+    const world = new World()
+    await world.change('repair')
+    for (let rotation = 0; rotation < 8; rotation++) await journaledChange(world, 'rotate')
+    expect(causesOf(await readHistoryIn(world))).toEqual(['before-journal'])
+  })
+
   test('on a day on which an older lockstep has rotated', async () => {
     const world = new World()
     await journaledChange(world, 'rotate')
@@ -145,6 +152,13 @@ describe('the history admits a gap', () => {
     expect(hasUnreadParts(report)).toBe(true)
     expect(textOf(renderHistory(report))).toMatch(/journal in eu-west-1 can't be read.*rotation/s)
     expect(renderHistoryCsv(report).split('\n')[1]).toContain("journal in eu-west-1 can't be read")
+  })
+
+  test('with the label that AWS denies', async () => {
+    const world = new World()
+    await journaledChange(world, 'rotate')
+    world.calls.at({ label: JOURNAL, region: EU }, 'deny')
+    expect(textOf(renderHistory(await readHistoryIn(world)))).toContain('the label LOCKSTEP_LOG')
   })
 })
 

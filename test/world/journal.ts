@@ -41,11 +41,11 @@ export function openJournal(family: FamilyContext, command: TestCommand): Journa
 export function startJournaled<Result extends JournaledResult>(
   world: World,
   command: TestCommand,
-  work: (family: FamilyContext) => Promise<Result>,
+  work: (family: FamilyContext, writer: JournalWriter) => Promise<Result>,
 ): Process<Result | FailedResult> {
   return world.start(async (family) => {
     const writer = openJournal(family, command)
-    const result = await work(family).catch((error) => {
+    const result = await work(family, writer).catch((error) => {
       if (error instanceof LockstepError) return new FailedResult(family.settings.name, error)
       throw error
     })
@@ -61,8 +61,15 @@ export function journaledChange(
   name: ChangeName,
   options: Partial<ChangeOptions & JournaledCommand> = {},
 ): Promise<Process> {
-  return startJournaled(world, { name: COMMAND_NAMES[name], ...options }, (family) =>
-    change(family, name, { confirm: world.confirm, ...options }),
+  const { confirm = world.confirm } = options
+  return startJournaled(world, { name: COMMAND_NAMES[name], ...options }, (family, writer) =>
+    change(family, name, {
+      ...options,
+      confirm(plans) {
+        for (const plan of plans) writer.tracker.notePlan(plan)
+        return confirm(plans)
+      },
+    }),
   ).stopped()
 }
 

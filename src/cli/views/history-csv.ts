@@ -41,7 +41,8 @@ export function renderHistoryCsv(report: HistoryReport): string {
       }),
     ),
   )
-  const lines = [...gaps, ...report.runs.map(rowOf)].map((row) => [
+  const isSimulated = report.families.some(({ simulated }) => simulated)
+  const lines = [...gaps, ...report.runs.map((run) => rowOf(run, isSimulated))].map((row) => [
     ...NUMBER_COLUMNS.map((column) => row[column] ?? ''),
     ...TEXT_COLUMNS.map((column) => quoteAsText(row[column] ?? '')),
   ])
@@ -49,7 +50,7 @@ export function renderHistoryCsv(report: HistoryReport): string {
   return `\ufeff${[head, ...lines].map((cells) => `${cells.join(',')}\r\n`).join('')}`
 }
 
-function rowOf(run: RunEntry): Row {
+function rowOf(run: RunEntry, isSimulated: boolean): Row {
   const { family, result, code, problem, by, host, reason } = run
   const stoppedMs = run.stops.reduce((sum, stop) => sum + lengthOfStop(stop), 0)
   return {
@@ -66,7 +67,7 @@ function rowOf(run: RunEntry): Row {
     by,
     host,
     reason,
-    note: run.isRoutine ? ROUTINE_NOTE : null,
+    note: [isSimulated && 'SIMULATOR.', run.isRoutine && ROUTINE_NOTE].filter(Boolean).join(' '),
   }
 }
 

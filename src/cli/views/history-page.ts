@@ -8,6 +8,7 @@ import type { RunEntry } from '../../status/run-entries.js'
 import { type Fact, Facts, Table } from '../render/blocks.js'
 import { markup, renderReport, section, toHtml } from '../render/html.js'
 import { cellOf, sortByTone } from '../render/style.js'
+import { listPlainLines } from './findings.js'
 import {
   historyHeadline,
   lengthOfStop,
@@ -22,10 +23,13 @@ const TERMS = new Facts(
   ['Stopped', 'The time from before-change until after-change had succeeded, even in a later run.'],
   ['Paused', 'The change had begun, and a later run had to finish it or roll it back.'],
   ['Unfinished', "The run was killed, is still at work, or couldn't store its end."],
-  ['Routine', `An unattended sync, or an unattended run that changed nothing. ${ROUTINE_NOTE}`],
+  [
+    'Routine',
+    `An unattended sync without --restore, or an unattended run that changed nothing. ${ROUTINE_NOTE}`,
+  ],
   [
     'Not listed',
-    "Runs that had nothing to do, weren't confirmed, or could reach no Region's state, and changes made without lockstep.",
+    "Changes made without lockstep, with an older version of it, or with --cluster. Runs that had nothing to do, weren't confirmed, or could write in no Region. A killed sync or failover. Whatever someone who may write the state has removed.",
   ],
 )
 
@@ -42,6 +46,9 @@ export function renderHistoryPage(
     historyHeadline(report),
     new Facts(['From', from], ['Until', formatMinute(at)], ...summarize(runs)),
     ...renderGaps(report),
+    ...listPlainLines(families, ({ beginsAt }) => [
+      beginsAt ? `The records begin on ${formatDay(beginsAt)}.` : 'There are no records yet.',
+    ]),
   ]
   const callerRows = [...callers].map(([arn, name]) => [name, arn])
   const content = [

@@ -7,6 +7,7 @@ import { Secret } from '../../../src/core/text/secret.js'
 import type { LabeledBackend, StateVersion } from '../../../src/family/state/backend.js'
 import {
   addRun,
+  EMPTY_JOURNAL,
   type Journal,
   type JournalRun,
   mergeJournals,
@@ -56,15 +57,15 @@ describe('a routine run', () => {
 })
 
 describe('other runs', () => {
-  test('get 24 versions a day, of which the second half is kept for results', async () => {
+  test('get 24 versions a day, and never only the first of their two', async () => {
     const region = new Region()
     for (let minute = 0; minute < 30; minute++) {
       const run = runAt(minute / 60, SET_PASSWORD)
-      for (const result of ['unfinished', 'done'])
+      for (const result of minute === 0 ? ['done'] : ['unfinished', 'done'])
         await region.add({ ...run, result }).catch(() => null)
     }
     expect(region.writeCount).toBe(24)
-    expect(region.journal.runs.map(({ result }) => result)).toEqual(Array(18).fill('done'))
+    expect(region.journal.runs.map(({ result }) => result)).toEqual(Array(13).fill('done'))
     expect(region.journal.runs.at(-1)?.isLastOfDay).toBe(true)
   })
 
@@ -139,25 +140,25 @@ test("a run's late first write neither replaces its result, nor takes a version"
 })
 
 test('a gap that one Region knows of survives a merge', () => {
-  const droppedUntil = { routine: null, other: null }
   const run = runAt(0)
   const merged = mergeJournals([
-    { runs: [run], droppedUntil },
-    { runs: [{ ...run, isLastOfDay: true }], droppedUntil: { ...droppedUntil, other: run.at } },
+    { ...EMPTY_JOURNAL, runs: [run] },
+    {
+      ...EMPTY_JOURNAL,
+      runs: [{ ...run, isLastOfDay: true }],
+      droppedUntil: { routine: null, other: run.at },
+    },
   ])
   expect(merged).toMatchObject({ runs: [{ isLastOfDay: true }], droppedUntil: { other: run.at } })
 })
 
-test.each([
-  ['no other Region has its runs, it admits the loss', [], isoTime(BEGINNING + HOUR_MS)],
-  ['another Region has its runs, it gets those', [runAt(0)], null],
-])('a damaged journal is replaced, and if %s', async (_, others, lostUntil) => {
+test("a damaged journal is replaced with the other Regions' runs, and admits that it may have lost some", async () => {
   const region = new Region()
   region.version = { id: 'damaged', text: new Secret('{"format":1,"runs":"x"}') }
   expect(region.journal.isDamaged).toBe(true)
-  await region.add(runAt(1), others)
-  expect(region.journal).toMatchObject({ isDamaged: false, droppedUntil: { other: lostUntil } })
-  expect(region.journal.runs).toHaveLength(others.length + 1)
+  await region.add(runAt(1), [runAt(0)])
+  expect(region.journal).toMatchObject({ isDamaged: false, droppedUntil: { other: runAt(1).at } })
+  expect(region.hours).toEqual([0, 1])
 })
 
 test('a journal of a newer format is refused', () => {
@@ -188,8 +189,7 @@ class Region implements LabeledBackend {
   }
 
   add(run: JournalRun, others: readonly JournalRun[] = []): Promise<void> {
-    const droppedUntil = { routine: null, other: null }
-    return addRun(this, this.journal, run, [{ runs: others, droppedUntil }])
+    return addRun(this, this.journal, run, [{ ...EMPTY_JOURNAL, runs: others }])
   }
 }
 
