@@ -1,7 +1,7 @@
 // Sends a notification to an SNS topic, a webhook or a command.
 
 import { parseArn } from '../../aws/arn.js'
-import type { AwsScope } from '../../aws/aws.js'
+import { type AwsScope, fetchCallerOrUnknown } from '../../aws/aws.js'
 import { awsError } from '../../aws/errors.js'
 import { firstLine } from '../../core/text/format.js'
 import type { FamilyContext } from '../../family/context/family.js'
@@ -62,7 +62,10 @@ async function publishToTopic({
   const { outcome, text } = message
   let arn = receiver.value
   if (parseArn(arn) === null) {
-    const caller = parseArn(await family.aws.fetchCallerArn(scope))
+    // STS may have failed earlier in the run, or may fail only now.
+    const caller =
+      parseArn(await fetchCallerOrUnknown(family.aws, scope)) ??
+      parseArn(await family.aws.fetchCallerArn(scope))
     arn = `arn:${caller?.partition}:sns:${scope.region}:${caller?.account}:${receiver.value}`
   }
   const command = new PublishCommand({

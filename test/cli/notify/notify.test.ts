@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals'
+import { fetchCallerOrUnknown } from '../../../src/aws/aws.js'
 import { notify } from '../../../src/cli/notify/notify.js'
 import { Outbox } from '../../../src/cli/outbox.js'
 import { TerminalIo } from '../../../src/cli/terminal/terminal-io.js'
@@ -66,6 +67,25 @@ test("a topic's name gets one message, in the account of the family's role", asy
       attributes: { outcome: 'paused' },
     },
   ])
+})
+
+test.each([
+  ['earlier in the run', 0],
+  ['at the end of the run', 1],
+])("a topic's name gets its message although STS fails %s", async (_, failingCall) => {
+  const family = openFamily(settingsWith({ notify: ['sns:ops'] }), new RecordingIo())
+  let calls = 0
+  family.aws.fetchCallerArn = async () => {
+    if (calls++ === failingCall) throw new Error('no answer')
+    return `arn:aws:iam::${ACCOUNT}:user/alice`
+  }
+  await fetchCallerOrUnknown(family.aws, family.scopeOf(family.settings.members[0].region))
+  await notify(
+    family,
+    { command: 'repair', excluded: [], isWatched: false },
+    { outcome: 'paused', code: 'HOOK_FAILED', lines: [] },
+  )
+  expect(await readSnsMessages()).toMatchObject([{ to: `arn:aws:sns:us-east-1:${ACCOUNT}:ops` }])
 })
 
 test('a known password is masked, also in the reason', async () => {
