@@ -12,8 +12,9 @@ import { sanitizeUntrusted } from '../core/text/printable.js'
 import type { FailbackResult } from '../dr/failback/failback.js'
 import type { FamilyContext } from '../family/context/family.js'
 import { HookFailure } from '../family/context/hooks.js'
+import { owesConfiguredHook } from '../family/regions/condition.js'
 import type { ResultSummary } from '../family/results/command-result.js'
-import { countsAsStopped, isAfterChangeOwed } from '../family/state/document.js'
+import { countsAsStopped } from '../family/state/document.js'
 import type { JournalRun } from '../family/state/journal.js'
 import { currentOutage, declaredAt } from '../family/state/outages.js'
 import { JobOverlapError } from '../family/state/stored-state.js'
@@ -95,8 +96,7 @@ export class RunTracker {
       if (event.type === 'phase-failed') this.#failedStarts.add(region)
       else this.#failedStarts.delete(region)
     }
-    // A stage that begins hasn't written the state yet, so an earlier run has left any stop.
-    this.#trackStops(event.type === 'stage-started')
+    this.#trackStops(event.type === 'stage-started' ? event.regions : [])
     if (!region || !CHANGE_EVENTS.includes(event.type) || this.#reached.includes(region))
       return null
     this.#reached.push(region)
@@ -126,7 +126,7 @@ export class RunTracker {
 
   /** Returns the entry of the run that has ended, or null if it was idle, declined or mistyped. */
   end(result: JournaledResult): JournalRun | null {
-    this.#trackStops(false)
+    this.#trackStops()
     const run = this.unfinished()
     const { outcome, error, keys = [] } = result
     const changed = run.changed || result.changed || this.#hasFailedOver(result)
@@ -186,16 +186,24 @@ export class RunTracker {
     return { problem: reason ?? (skipped ? `skipped ${skipped}` : undefined) }
   }
 
-  /** Notes which Regions have begun or ceased to count as stopped. */
-  #trackStops(isFromEarlierRun: boolean): void {
-    const now = isoTime(this.family.clock.now())
-    for (const { region, document, wasEmptied } of this.family.states.newestOwn()) {
-      // An emptied state may have forgotten a stop, which lasts until the hook has run.
-      const isStopped = countsAsStopped(document) || (wasEmptied && isAfterChangeOwed(document))
+  /**
+   * Notes which Regions have begun or ceased to count as stopped.
+   * @param starting those whose stage begins now, so that an earlier run has left any stop there
+   */
+  #trackStops(starting: readonly RegionName[] = []): void {
+    const { clock, settings, states } = this.family
+    const now = isoTime(clock.now())
+    for (const { region, document } of states.newestOwn()) {
       const open = this.#stops.find((stop) => stop.region === region && stop.to === null)
+      const from = starting.includes(region) ? null : now
+      // All that is left of a stop in an emptied state is a repair that owes `after-change`.
+      const mayBeForgotten =
+        open?.from === null || (from === null && document.changing?.kind === 'repair')
+      const isStopped =
+        countsAsStopped(document) || (mayBeForgotten && owesConfiguredHook(settings, document))
       if (open && !isStopped) open.to = now
       if (!open && isStopped && this.#staged.has(region) && this.#isRunning(region))
-        this.#stops.push({ region, from: isFromEarlierRun ? null : now, to: null })
+        this.#stops.push({ region, from, to: null })
     }
   }
 

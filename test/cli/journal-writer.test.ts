@@ -137,6 +137,36 @@ describe('the history', () => {
     expect(hoursStopped((await runsOf(world)).at(-1))).toEqual([2])
   })
 
+  test('ends that stop also if only the second repair succeeds', async () => {
+    const world = await journaledWorld()
+    world.calls.failAfterChange(EU)
+    await journaledChange(world, 'rotate')
+    world.cloud.write(EU, STATE, '{}')
+    world.hsms.lock(USER, US)
+    world.calls.at({ name: 'before-change' }, 'partial')
+    await journaledChange(world, 'repair')
+    await world.time.pass(12 * HOUR_MS)
+    await journaledChange(world, 'repair')
+    const [, , first, second] = await runsOf(world)
+    expect([first?.result, second?.result]).toEqual(['paused', 'done'])
+    expect(hoursStopped(second)).toContain(12)
+  })
+
+  test('has no stop for an emptied state if the family has no hooks', async () => {
+    const world = await journaledWorld({ hooks: false, alternate: true })
+    world.cloud.write(EU, STATE, '{}')
+    await journaledChange(world, 'rotate')
+    expect((await runsOf(world)).at(-1)).toMatchObject({ changed: true, stops: [] })
+  })
+
+  test("has a job that a person's pause has blocked", async () => {
+    const world = await journaledWorld({ settings: { everyMs: HOUR_MS } })
+    world.calls.failAfterChange(EU)
+    await journaledChange(world, 'rotate')
+    await runJob(world)
+    expect((await runsOf(world)).at(-1)).toMatchObject({ result: 'blocked', changed: false })
+  })
+
   test("doesn't keep a password that was given as the reason", async () => {
     const world = await journaledWorld()
     const password = world.published(US)[0]?.password.reveal() ?? ''

@@ -119,6 +119,18 @@ describe('the history admits a gap', () => {
     )
   })
 
+  test('of routine syncs that a full journal has dropped', async () => {
+    const world = new World()
+    await journaledChange(world, 'rotate')
+    const journal = JSON.parse(world.cloud.read(US, STATE, JOURNAL) ?? '')
+    journal.droppedUntil.routine = '2026-12-05T00:00:00.000Z'
+    const version = { SecretString: JSON.stringify(journal), VersionStages: [JOURNAL] }
+    world.cloud.send(US, 'PutSecretValue', { SecretId: STATE, ...version })
+    expect(textOf(renderHistory(await readHistoryIn(world)))).toContain(
+      'Until 2026-12-05, successful routine syncs are missing',
+    )
+  })
+
   test('on the days after there were too many runs', async () => {
     const world = new World()
     await journaledChange(world, 'rotate')
