@@ -179,8 +179,10 @@ export class HistoryChecker {
     { region = '', sentAt }: Call,
   ): void {
     const { pid } = run.process
-    // A cold Region has no applications.
-    if (this.world.calls.matching({ pid, region }).every(({ hsmIds }) => !hsmIds)) return
+    // A cold Region has no applications, also if this run starts it later.
+    const calls = this.world.calls.matching({ pid, region })
+    const creation = calls.find((call) => call.name === 'CreateHsm' && call.sentAt > sentAt)
+    if (calls.every((call) => !call.hsmIds || (creation && call.sentAt > creation.sentAt))) return
     const own = stops.filter((stop) => stop.region === region)
     const start = this.world.calls
       .matching({ pid, region, name: 'after-change', outcome: 'done' })
