@@ -73,7 +73,8 @@ function shareByHand({ world, log }: Scenario): void {
     const names = world.published(placed.region).map(({ user }) => user.name)
     const visibleKeys = keysSeenBy(names, placed)
     for (const key of placed.hsm.keys.values()) {
-      if (visibleKeys.includes(key)) continue
+      // Nobody can share a key that has lost its owner.
+      if (visibleKeys.includes(key) || isOrphaned(placed, key)) continue
       log.add(`a person shares ${key.reference} with ${names} on ${placed.hsmId}`)
       placed.hsm.keys.set(key.reference, { ...key, sharedWith: names })
     }
