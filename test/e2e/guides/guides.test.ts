@@ -355,7 +355,8 @@ async function expectStandbyToWork(team: Team): Promise<void> {
 async function expectSameHistory(team: Team, work: () => Promise<unknown>): Promise<void> {
   async function readEntries() {
     const { history, runs, gaps } = JSON.parse(await team.run('history --json'))
-    return { history, runs, gaps }
+    // A run is listed under its family's present name.
+    return { history, runs: runs.map((run: object) => ({ ...run, family: null })), gaps }
   }
   const before = await readEntries()
   expect(before.history.length).toBeGreaterThan(1)
