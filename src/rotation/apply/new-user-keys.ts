@@ -91,7 +91,7 @@ export async function checkKeysOfNewUsers(
     const logins = [
       ...progress.ended.flatMap((goal) => loginsIn(goal, user, goal.credentials)),
       ...unchanged.flatMap((goal) => loginsIn(goal, user, goal.published)),
-    ].filter((login) => !rulesOf(kind).isEmergency || SEEN_IN_OWN_CLUSTER.includes(originIn(login)))
+    ].filter((login) => !rulesOf(kind).isFailover || SEEN_IN_OWN_CLUSTER.includes(originIn(login)))
     if (!logins.some(originIn)) continue
     const listings: ClusterKeys[] = []
     for (const login of logins) listings.push(await listKeys(run, login))
@@ -108,7 +108,7 @@ export async function checkUserIds(
   { family, kind, sessions, progress }: Run,
   regions: readonly RegionWithUsers[],
 ): Promise<void> {
-  if (rulesOf(kind).isEmergency) return
+  if (rulesOf(kind).isFailover) return
   for (const listed of regions) {
     const { region, listings } = listed
     const goal = progress.ended.find((ended) => ended.region === region)
