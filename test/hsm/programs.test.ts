@@ -9,6 +9,7 @@ import { systemClock } from '../../src/core/io/clock.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
 import { type Target, targetsOf } from '../../src/hsm/api/target.js'
 import { Transcript } from '../../src/hsm/api/transcript.js'
+import { Dialog } from '../../src/hsm/common/dialog.js'
 import { errorOf } from '../assertions/errors.js'
 import { spawnProgram } from '../harness/lockstep.js'
 import { onHsmRequest } from '../harness/simulator.js'
@@ -271,6 +272,15 @@ describe('cloudhsm-cli', () => {
     await expect(client.open(targets, new AbortController().signal)).rejects.toMatchObject({
       code: 'CLIENT_CONFIG_UNUSABLE',
     })
+  })
+
+  test('the test of --config tests no port, although its start fails', async () => {
+    const { a, open } = await startFleet('cloudhsm-cli')
+    const findUnreachable = jest.spyOn(Dialog.prototype, 'findUnreachable')
+    await open([a])
+    expect(findUnreachable).toHaveBeenCalled()
+    const targets = findUnreachable.mock.calls.flatMap(([suspects]) => suspects)
+    expect(targets.flatMap(({ hsms }) => hsms)).toEqual([])
   })
 
   test('a CloudHSM CLI too old for --cluster-id is refused', async () => {

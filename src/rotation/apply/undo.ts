@@ -23,6 +23,7 @@ import type { Target } from '../../hsm/api/target.js'
 import { earliestSafeWriteAt } from '../plan/in-flight-writes.js'
 import { regionNames } from '../plan/stages.js'
 import { startApplications } from './applications.js'
+import type { EarlyListings } from './early-listings.js'
 import type { RegionGoal } from './goal.js'
 import { wasStopped } from './goal.js'
 import { SHORT_RETRY_LIMIT_MS } from './retries.js'
@@ -184,8 +185,8 @@ async function undo(failedStage: StageRun, goal: RegionGoal): Promise<void> {
   await awaitInFlightWrites(failedStage, [goal])
 
   const stage = beginStage(failedStage, [goal], failedStage.writer.forUndo(goal))
-  async function relist(): Promise<ActiveClusterWithState[]> {
-    goal.clusters = await listActiveClusters(stage, goal)
+  async function relist(_?: StageRun, early?: EarlyListings): Promise<ActiveClusterWithState[]> {
+    goal.clusters = await listActiveClusters(stage, goal, early)
     return changedTargets(goal)
   }
   const needsWrite = changedTargets(goal).length > 0
