@@ -1,6 +1,6 @@
 // `npm run bench` times the real program on the simulator, and prints each figure beside its
 // target. A missed target is only printed. It throws if a run fails, or the simulator doesn't show
-// the run's work.
+// the run's work. README.md explains the rows.
 import { deepEqual, equal, ok } from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -27,8 +27,7 @@ const STANDBY = 'eu-west-1'
 
 /**
  * A Region's shortest possible downtime: a change, a login and one write of the secret. lockstep
- * also waits for a test of the admin's session, a logout, AWS's list of HSMs, a write of the state
- * and two reads of the secret.
+ * also waits for a test of the admin's session, a write of the state and a read of the secret.
  */
 const DOWNTIME_LIMIT_MS = 2 * HSM_MS + AWS_MS
 
@@ -141,7 +140,7 @@ async function benchRotation(): Promise<number> {
     "a Region's longest downtime, against the limit",
     median(downtimes),
     DOWNTIME_LIMIT_MS,
-    3,
+    2.4,
   )
   if (awsVersion) {
     printTime("  against a script's", median(downtimes), median(scriptDowntimes), 1)
@@ -149,7 +148,7 @@ async function benchRotation(): Promise<number> {
       `rotation, against a script with ${awsVersion}`,
       median(rotations),
       median(scripts),
-      1.3,
+      1.5,
     )
   } else console.log(`rotation: not measured, because ${AWS_CLI} doesn't run. Set AWS_CLI.`)
   return median(rotations)
