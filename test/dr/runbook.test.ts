@@ -5,6 +5,7 @@ import { renderRunbookPage } from '../../src/cli/views/runbook-page.js'
 import { NO_GLOBAL_FLAGS } from '../../src/core/steps/global-flags.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
+import type { ClusterSettings, FamilySettings } from '../../src/family/settings/settings.js'
 import { expectScreen } from '../assertions/screens.js'
 import { projectPath } from '../harness/project.js'
 import { AP, EU, settingsOf, US, USER } from '../world/layout.js'
@@ -15,6 +16,35 @@ import { COLD, TWO_BY_TWO } from './outage-steps.js'
 
 function runbookOf(family: FamilyContext): Promise<string> {
   return buildRunbook([family], { isAll: false, globalFlags: NO_GLOBAL_FLAGS })
+}
+
+/** How a family differs from the others on the same clusters. `access` applies to each cluster. */
+type Difference = Partial<FamilySettings> & { access?: Partial<ClusterSettings> }
+
+const SOURCE_AND_COLD = [
+  { region: US, hsms: 1 },
+  { region: EU, hsms: 0 },
+]
+const [SOURCE, STANDBY] = settingsOf({ clusters: SOURCE_AND_COLD }).members.map(
+  ({ clusterId }) => clusterId,
+)
+const HOOKS = { 'before-change': 'stop', 'after-change': 'start' }
+const SIGNERS = {
+  approvers: [{ name: 'ann', publicKey: 'ann.pub', kind: 'dir', value: 'ann' }],
+  adminMfa: [],
+} as const
+const OWN_SECRET = { kind: 'secretsmanager', value: 'admin/own' } as const
+
+/** Families on the same clusters, of which some have the same settings, and none has all. */
+const MIXED: Record<string, Difference> = {
+  a: { hooks: HOOKS, signers: SIGNERS },
+  b: { hooks: HOOKS, signers: SIGNERS, access: { profile: 'other' } },
+  c: { utility: 'cmu', state: { kind: 'file', value: '/srv/c' } },
+  d: { state: { kind: 'file', value: '/srv/d' }, adminState: { kind: 'file', value: '/srv/e' } },
+  e: {
+    alternate: true,
+    access: { admin: { type: 'CO', name: 'boss' }, adminPassword: OWN_SECRET },
+  },
 }
 
 describe('dr runbook', () => {
@@ -120,6 +150,7 @@ describe('dr runbook', () => {
     await new World({ ...COLD, utility: 'cmu' }).run(runbookOf)
     await worldWithRole().run(runbookOf)
     await runbookOfAll(await operateFleet({ a: ['warm', 'cold'], b: ['cold'] }))
+    await runbookOfClones(MIXED)
     const names = lookup.mock.calls.map(([name]) => name)
     expect(names.filter((_, at) => lookup.mock.results[at]?.value === undefined)).toEqual([])
 
@@ -131,6 +162,110 @@ describe('dr runbook', () => {
     expect(used.filter((name) => !names.includes(name))).toEqual([])
   })
 })
+
+describe('the runbook of several families', () => {
+  test('has no paragraph more often than that of one family, if they have the same settings', async () => {
+    const same = (name: string): Difference => ({
+      state: { kind: 'file', value: `/srv/${name}` },
+      adminState: { kind: 'file', value: '/srv/admin' },
+    })
+    const one = await runbookOfClones({ fam1: same('fam1') })
+    const names = ['fam1', 'fam2', 'fam3', 'fam4']
+    const four = await runbookOfClones(Object.fromEntries(names.map((name) => [name, same(name)])))
+    function repeatedSentences(runbook: string): string[] {
+      const prose = runbook.replace(/```.*?```/gs, '').replace(/fam\d/g, 'NAME')
+      const lines = prose.split('\n').filter((line) => line.includes('.'))
+      return lines.filter((line, at) => lines.indexOf(line) !== at)
+    }
+    expect(repeatedSentences(four)).toHaveLength(repeatedSentences(one).length)
+    expect(four.match(/^AT=.*/gm)).toEqual([
+      `AT='--region ${US}' CLUSTER=${SOURCE}   # every family, source`,
+      `AT='--region ${EU}' CLUSTER=${STANDBY}   # every family, cold`,
+    ])
+    expect(four.match(/^FAMILY=.*/gm)).toEqual([
+      `FAMILY=fam1 COLD=${STANDBY} COLD_AT='--region ${EU}'   # also for fam2, fam3 and fam4`,
+    ])
+    expect(four).toContain('`FAMILY=NAME`')
+    for (const name of names)
+      for (const own of [
+        `rotate start ${name} `,
+        `change-password --username ${name} `,
+        `/${name}\``,
+      ])
+        expect(four).toContain(own)
+  })
+
+  test('keeps the clusters, the access and the admin of each family apart', async () => {
+    const runbook = await runbookOfClones(MIXED)
+    expect(runbook.match(/^AT=.*source/gm)).toEqual([
+      `AT='--region ${US}' CLUSTER=${SOURCE}   # a, c, d and e, source`,
+      `AT='--region ${US} --profile other' CLUSTER=${SOURCE}   # b, source`,
+    ])
+    expect(runbook.match(/^FAMILY=.*/gm)).toEqual([
+      `FAMILY=a COLD=${STANDBY} COLD_AT='--region ${EU}'   # also for c, d and e`,
+      `FAMILY=b COLD=${STANDBY} COLD_AT='--region ${EU} --profile other'`,
+    ])
+    expect(runbook.match(/^\|.*source.*/gm)).toEqual([
+      `| a, b, c and d | ${US} | ${SOURCE} | source | admin |`,
+      `| e | ${US} | ${SOURCE} | source | boss |`,
+    ])
+    expect(runbook).toMatch(/^For e, this shows the admin's .*\n+```sh\n.*--secret-id admin\/own /m)
+    expect(runbook.match(/MFA in .*/g)).toEqual([
+      'MFA in a and b, the signers and their keys: ann.',
+    ])
+    expect(runbook).toContain('For d, `lockstep password get d --admin')
+
+    const clusters = [...TWO_BY_TWO, { region: US, hsms: 1 }]
+    const { world, open } = manyFamilies({ x: [0, 1], y: [0, 2], z: [0, 1] }, { clusters })
+    const apart = await runbookOfAll({ world, open, names: ['x', 'y', 'z'] })
+    expect(apart.match(/(?<=^AT=.*# ).*/gm)).toEqual([
+      'every family, source',
+      'x and z, destination',
+      'y, destination',
+    ])
+  })
+
+  test('gives each family the steps that fit its hooks, its users and its utility', async () => {
+    const runbook = await runbookOfClones(MIXED)
+    const leaks = [...runbook.matchAll(/^(.*)\n\n```sh\n((?:lockstep rotate start.*\n)+)/gm)]
+    expect(leaks.map(([, text, block]) => [block?.match(/(?<=start )\w+/g), text])).toEqual([
+      [['a', 'b'], expect.stringContaining('a or b, your hooks stop')],
+      [['c', 'd'], expect.stringContaining('c or d, stop its applications')],
+      [['e'], expect.stringContaining('e takes two rotations')],
+    ])
+    const [, withCli = '', withCmu = ''] = runbook.split('### Set the password of ')
+    expect(withCli).toMatch(/^a, b, d and e\n.*must list as many HSMs/s)
+    expect(withCli.match(/^For .*|^login .* admin$/gm)).toEqual([
+      ...['a', 'b', 'd'].flatMap((name) => [
+        `For **${name}**:`,
+        'login --username admin --role admin',
+      ]),
+      'For **e**, **change only the user that the applications use**:',
+      'login --username boss --role admin',
+    ])
+    expect(withCmu).toMatch(/^c\n.*changePswd CU c -hpswd.*succeed on every server/s)
+    expect(runbook.match(/standby's `\/srv\/c` and `\/srv\/d`, but/g)).toHaveLength(2)
+  })
+})
+
+/** Returns the runbook of families that all have the same source, and the same cold cluster. */
+function runbookOfClones(differences: Record<string, Difference>): Promise<string> {
+  const names = Object.keys(differences)
+  const { world, open } = manyFamilies(Object.fromEntries(names.map((name) => [name, [0, 1]])), {
+    clusters: SOURCE_AND_COLD,
+    // Both utilities can connect to the clusters of this layout.
+    utility: 'cmu',
+  })
+  return world.run(async (worldFamily) => {
+    const families = (await open(worldFamily, names)).opened.map((family) => {
+      const { access, ...own } = differences[family.settings.name] ?? {}
+      const members = family.settings.members.map((member) => ({ ...member, ...access }))
+      const settings = { ...family.settings, utility: 'cloudhsm-cli', members, ...own }
+      return Object.assign(family, { settings })
+    })
+    return buildRunbook(families, { isAll: true, globalFlags: NO_GLOBAL_FLAGS })
+  })
+}
 
 /** Returns a world whose cold cluster has a role. */
 function worldWithRole(): World {
