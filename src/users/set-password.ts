@@ -3,7 +3,6 @@
 
 import { catchExpected, hasCode, LockstepError } from '../core/errors/errors.js'
 import { confirmInteractively, rerunStep } from '../core/io/io.js'
-import { hsmIdsOf } from '../core/model/cluster.js'
 import { requireActive } from '../core/model/cluster-health.js'
 import { findUser, formatUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
@@ -20,7 +19,7 @@ import type { PasswordSource } from '../family/settings/password-source.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { HsmFailure, isRefusedAsLoggedIn, readListings } from '../hsm/api/hsm-client.js'
 import type { SessionPool } from '../hsm/api/session-pool.js'
-import { formatTarget, locationOf, type Target } from '../hsm/api/target.js'
+import { failsOnlySomeHsms, formatTarget, locationOf, type Target } from '../hsm/api/target.js'
 import { isLocked, lacksUser, requireRotatable, targetIdsOf } from '../hsm/users/listed-users.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
@@ -105,9 +104,8 @@ async function findLockedTargets(clones: ClonesContext, user: HsmUserRef): Promi
  */
 function withSkipStep(error: unknown, clones: ClonesContext, to?: readonly string[]): unknown {
   if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return error
-  const { region, clusterId, hsmIds } = error.where
-  const clusterHsms = hsmIdsOf(clones.targets.filter((target) => target.clusterId === clusterId))
-  const skipsRegion = hsmIds.length === 0 || hsmIds.length >= clusterHsms.length
+  const { region, hsmIds } = error.where
+  const skipsRegion = !failsOnlySomeHsms(error.where, clones.targets)
   function isSkipped(target: Target): boolean {
     if (skipsRegion) return target.region === region
     return target.hsms.every(({ hsmId }) => hsmIds.includes(hsmId))

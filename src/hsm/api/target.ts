@@ -83,6 +83,20 @@ export function locationOf({ region, clusterId, hsms }: Target): HsmLocation {
 }
 
 /**
+ * Tells whether a failure concerns only some of a cluster's HSMs, so that the others may work if
+ * those are skipped. A failure that names no HSM concerns the whole cluster.
+ * @param targets what the command works on, which may include other clusters. An HSM that is already
+ *   skipped, or inactive, thus doesn't count as one that is left.
+ */
+export function failsOnlySomeHsms(
+  { clusterId, hsmIds }: HsmLocation,
+  targets: readonly Target[],
+): boolean {
+  const inUse = hsmIdsOf(targets.filter((target) => target.clusterId === clusterId))
+  return hsmIds.length > 0 && inUse.some((hsmId) => !hsmIds.includes(hsmId))
+}
+
+/**
  * Formats a location as `hsm-a (eu-west-1)` if it has exactly one HSM, and otherwise as
  * `cluster-a (eu-west-1)`.
  */
