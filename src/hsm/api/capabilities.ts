@@ -4,8 +4,8 @@ import { ExternalCommand } from '../../core/steps/command.js'
 import { shellQuote } from '../../core/text/format.js'
 
 /**
- * How the two utilities differ. Code outside `hsm/` and `config-generation/` reads these fields
- * instead of comparing a utility's name.
+ * How the two utilities differ. To learn what a utility can do, code outside `hsm/` and
+ * `config-generation/` reads these fields instead of comparing its name.
  */
 interface Capabilities {
   /** The utility's name in a sentence. */
