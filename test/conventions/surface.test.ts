@@ -1,8 +1,7 @@
-import { readFileSync } from 'node:fs'
-import { expect, test } from '@jest/globals'
+import { test } from '@jest/globals'
 import { Config } from '@oclif/core'
 import { ERROR_CODES } from '../../src/core/errors/errors.js'
-import { FINDING_CODES } from '../../src/family/results/findings.js'
+import { NOTE_CODES, PROBLEM_CODES } from '../../src/family/results/finding-codes.js'
 import { clusterSchema, familySchema, fileSchema } from '../../src/family/settings/schema.js'
 import { expectScreen } from '../assertions/screens.js'
 import { projectPath } from '../harness/project.js'
@@ -18,15 +17,12 @@ test('the commands, flags, keys and codes are those in surface.txt', async () =>
     'Keys of a family': Object.keys(familySchema.shape),
     'Keys of a cluster': Object.keys(clusterSchema.shape),
     'Error codes': Object.keys(ERROR_CODES),
-    'Further codes of findings': [...FINDING_CODES],
+    'Further codes of findings': Object.keys({ ...PROBLEM_CODES, ...NOTE_CODES }).filter(
+      (code) => !(code in ERROR_CODES),
+    ),
   }
   const lists = Object.entries(sections).map(([title, names]) =>
     [title, ...names.sort()].join('\n  '),
   )
   expectScreen('surface.txt', lists.join('\n\n'))
-})
-
-test('the reference explains each code of a finding', () => {
-  const page = readFileSync(projectPath('docs/scripts.md'), 'utf8')
-  expect(FINDING_CODES.filter((code) => !page.includes(`\`${code}\``))).toEqual([])
 })

@@ -7,35 +7,11 @@ import {
 } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { ManualRemedy, Remedy, RequiredChange, Step } from '../../core/steps/step.js'
-
-/**
- * The codes that occur only in findings. docs/scripts.md explains them. A finding that comes from a
- * `LockstepError` keeps that error's code.
- */
-export const FINDING_CODES = [
-  'BEHIND',
-  'CLONE_NOT_LISTED',
-  'FAILED_OVER',
-  'KEYS_DELETED',
-  'KEYS_DIFFER',
-  'KEYS_UNKNOWN',
-  'NO_BACKUP',
-  'NOT_CHECKED',
-  'NOT_IN_REGION',
-  'OLD_BACKUP',
-  'ONE_HSM',
-  'ONE_REGION',
-  'OVERDUE',
-  'SECRET_CHANGED',
-  'SECRET_RENAMED',
-  'STARTED',
-  'USER_CREATED',
-  'USERS_DIFFER',
-] as const
+import type { FindingCode } from './finding-codes.js'
 
 /** What a command has found, or something that it couldn't verify. It contains no password. */
 export interface Finding {
-  readonly code: (typeof FINDING_CODES)[number] | ErrorCode
+  readonly code: FindingCode
   /**
    * `error` means not ready, and `unknown` means that the check couldn't tell. A `note` doesn't
    * affect readiness.
