@@ -1,7 +1,7 @@
 // The help, which package.json names as oclif's `helpClass`. It's ordered by what people want to
 // do.
 
-import { type Command, CommandHelp, Help, type Interfaces } from '@oclif/core'
+import { type Command, CommandHelp, Help } from '@oclif/core'
 import { packagePath } from '../core/package-path.js'
 import { breakCommand } from './render/lines.js'
 
@@ -73,11 +73,6 @@ class ExamplesFirstHelp extends CommandHelp {
 /** The program's help, whose first page groups the commands by task. */
 export default class HelpByTask extends Help {
   protected override CommandHelpClass = ExamplesFirstHelp
-
-  /** Applies the `helpOptions` of package.json, which `oclif readme` doesn't pass. */
-  constructor(config: Interfaces.Config, options?: Partial<Interfaces.HelpOptions>) {
-    super(config, { ...config.pjson.oclif.helpOptions, ...options })
-  }
 
   protected override async showRootHelp(): Promise<void> {
     const width = Math.max(
