@@ -1,5 +1,5 @@
 // What a kind of change, such as a rotation or a failover, has to decide. Each kind is one file in
-// kinds/ or dr/. The plan and `converge` ask the kind and its rules, and never which kind it is.
+// kinds/ or dr/. The plan and `converge` ask the kind and its rules, instead of comparing its name.
 
 import type { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
