@@ -33,7 +33,13 @@ import {
   unknownKeyNames,
 } from './compare.js'
 import { KeyCopier } from './copy-keys.js'
-import { copyableKeys, hasWork, type KeySyncPlan, planKeySync } from './sync-plan.js'
+import {
+  copyableKeys,
+  hasWork,
+  isVisibleToOthers,
+  type KeySyncPlan,
+  planKeySync,
+} from './sync-plan.js'
 import { concludeKeySync, type KeySyncResult, summarizeKeySync } from './sync-result.js'
 
 /** What `keys sync` was asked to do. Each family ignores the Regions that it doesn't have. */
@@ -89,11 +95,16 @@ export async function syncKeys(
       hasWork(plan) ? summarizeKeySync(plan, unconfirmedOutcome) : concludeKeySync(plan, plan.gaps),
     ]),
   )
-  if (isConfirmed)
-    await families.changeEach(async (family) => {
-      const plan = plansWithWork.find((candidate) => candidate.family === family)
+  if (isConfirmed) {
+    const applyOneOf = (selected: readonly KeySyncPlan[]) => async (family: FamilyContext) => {
+      const plan = selected.find((candidate) => candidate.family === family)
       if (plan) results.set(plan, await applyKeySync(plan))
-    })
+    }
+    // A copy that another family can see may conflict with that family's copies, or shift the pages
+    // of its listing. So on a shared cluster, such plans take turns. The others need no turns.
+    await families.changeEach(applyOneOf(plansWithWork.filter(isVisibleToOthers)))
+    await families.readEach(applyOneOf(plansWithWork.filter((plan) => !isVisibleToOthers(plan))))
+  }
   const familyResults = planResults
     .map(toCommandResult)
     .map((plan) => (plan instanceof FailedResult ? plan : (results.get(plan) as KeySyncResult)))

@@ -1,8 +1,10 @@
 // The plan of one family's sync: the keys to copy and to share.
 
+import { sameName } from '../core/model/hsm-user.js'
 import type { Skip } from '../core/model/skip.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { MissingKey } from '../family/keys/compare-keys.js'
+import { isPublicKey, userNamesOf } from '../family/keys/keys.js'
 import type { RegionsByName } from '../family/regions/region.js'
 import type { KeySyncContext } from './clusters.js'
 import { compareInScope, type KeyComparison, type KeySyncScope } from './compare.js'
@@ -36,6 +38,15 @@ export function planKeySync(toSync: FamilyToSync, scope: KeySyncScope): Promise<
 /** Tells whether a plan has a key to copy or to share. */
 export function hasWork(plan: KeySyncPlan): boolean {
   return copyableKeys(plan).length > 0 || plan.unshared.length > 0
+}
+
+/** Tells whether a user outside the family can see a key that a plan copies or shares. */
+export function isVisibleToOthers(plan: KeySyncPlan): boolean {
+  const { users } = plan.family.settings
+  const isOutsider = (name: string): boolean => !users.some((user) => sameName(user.name, name))
+  return [...copyableKeys(plan), ...plan.unshared].some(
+    ({ key }) => isPublicKey(key) || userNamesOf(key).some(isOutsider),
+  )
 }
 
 /** Returns the missing keys that nothing holds back. */

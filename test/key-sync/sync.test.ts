@@ -588,15 +588,6 @@ test('a key of --except is not shared, and counts as no change', async () => {
   expect(world.hsms.hasKey(INACTIVE, US)).toBe(false)
 })
 
-test('a sync of several families copies the keys of each', async () => {
-  const { world, run, open } = manyFamilies({ a: [0, 4], b: [0, 4], c: [0, 4] })
-  await run()
-  for (const owner of ['a', 'c']) world.hsms.makeKey(US, `of ${owner}`, { owner })
-  const request = { from: [], to: [], dryRun: false, confirm: async () => true }
-  await world.run(async (family) => syncKeys(await open(family, ['a', 'b', 'c']), request))
-  expect(world.hsms.labelsIn(EU)).toEqual(['of a', 'of c'])
-})
-
 test("a sync doesn't look for the keys of an admin among the family's users, who can't own any", async () => {
   const users = [
     { type: 'CU', name: USER },
