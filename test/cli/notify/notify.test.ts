@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { json } from 'node:stream/consumers'
-import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals'
+import { afterAll, afterEach, beforeEach, expect, jest, test } from '@jest/globals'
 import { fetchCallerOrUnknown } from '../../../src/aws/aws.js'
 import { notify } from '../../../src/cli/notify/notify.js'
 import { Outbox } from '../../../src/cli/outbox.js'
@@ -204,6 +204,8 @@ test.each([
 ])('if the family in trouble %s, a job pages once', async (_, statuses, expected) => {
   const io = new TerminalIo(new AbortController().signal)
   io.configure({ isJob: true })
+  // The warning about the receiver that fails would end up in the tests' output.
+  jest.spyOn(io, 'write').mockImplementation(() => {})
   const outbox = new Outbox(io, 'rotate start')
   const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
   const own = statuses.flatMap(
