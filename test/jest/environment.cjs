@@ -1,7 +1,8 @@
-// Jest's environment for Node, without AWS's clients, and with two changes that make the tests faster.
+// Jest's environment for Node, without AWS's clients, and with three changes that make the tests faster.
 const { AsyncLocalStorage } = require('node:async_hooks')
 const { runInContext } = require('node:vm')
 const { TestEnvironment } = require('jest-environment-node')
+const { setScryptCost } = require('./cheap-scrypt.cjs')
 
 require('./hide-aws-clients.cjs')
 
@@ -22,8 +23,9 @@ AsyncLocalStorage.prototype.run = function (...args) {
 }
 
 module.exports = class extends TestEnvironment {
-  constructor(...args) {
-    super(...args)
+  constructor(config, context) {
+    super(config, context)
+    setScryptCost(context.testPath)
     runInContext(`const { ${BUILT_INS} } = globalThis`, this.context)
   }
 
