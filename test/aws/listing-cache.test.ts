@@ -10,6 +10,7 @@ import { readStatus } from '../../src/status/status-report.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { countAwsListings, fleetFixture, simulate } from '../harness/simulator.js'
+import { slowTest } from '../harness/slow-test.js'
 import { A, B, EU, type Layout, US, USER } from '../world/layout.js'
 import { rotatedWorld, World } from '../world/world.js'
 
@@ -17,35 +18,38 @@ const TWO_REGIONS: Layout = { clusters: [US, EU].map((region) => ({ region, hsms
 
 afterAll(runUtilitiesInProcess())
 
-test('status and check list as much for two families as for one, and changes share nothing', async () => {
-  await using sim = await simulate(fleetFixture('two-regions.yaml'))
-  const defaults = {
-    source: `${US}/cluster-aaaaaaaaaaa`,
-    destinations: [`${EU}/cluster-bbbbbbbbbbb`],
-    'admin-password': 'command:echo TEST-officer-1',
-  }
-  const families = {
-    one: { users: ['app_crypto'], state: 'secretsmanager:state/one', secret: 'hsm/one' },
-    two: { users: ['app_batch'], state: 'secretsmanager:state/two', secret: 'hsm/two' },
-  }
-  await writeFile(join(sim.dir, 'lockstep.yaml'), JSON.stringify({ defaults, families }), {
-    mode: 0o600,
-  })
-  async function run(line: string): Promise<void> {
-    const { exitCode, stdout, stderr } = await runOnFleet({ cwd: sim.dir, env: sim.env }, line)
-    if (exitCode !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
-  }
+slowTest(
+  'status and check list as much for two families as for one, and changes share nothing',
+  async () => {
+    await using sim = await simulate(fleetFixture('two-regions.yaml'))
+    const defaults = {
+      source: `${US}/cluster-aaaaaaaaaaa`,
+      destinations: [`${EU}/cluster-bbbbbbbbbbb`],
+      'admin-password': 'command:echo TEST-officer-1',
+    }
+    const families = {
+      one: { users: ['app_crypto'], state: 'secretsmanager:state/one', secret: 'hsm/one' },
+      two: { users: ['app_batch'], state: 'secretsmanager:state/two', secret: 'hsm/two' },
+    }
+    await writeFile(join(sim.dir, 'lockstep.yaml'), JSON.stringify({ defaults, families }), {
+      mode: 0o600,
+    })
+    async function run(line: string): Promise<void> {
+      const { exitCode, stdout, stderr } = await runOnFleet({ cwd: sim.dir, env: sim.env }, line)
+      if (exitCode !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
+    }
 
-  const enable = jest.spyOn(ListingCache.prototype, 'enable')
-  for (const name of Object.keys(families)) await run(`init ${name} --yes`)
-  await run('rotate:start --all --yes')
-  await run(`dr:failover --all --lost ${US} --dry-run`)
-  expect(enable).not.toHaveBeenCalled()
+    const enable = jest.spyOn(ListingCache.prototype, 'enable')
+    for (const name of Object.keys(families)) await run(`init ${name} --yes`)
+    await run('rotate:start --all --yes')
+    await run(`dr:failover --all --lost ${US} --dry-run`)
+    expect(enable).not.toHaveBeenCalled()
 
-  expect(await countAwsListings(() => run('status'))).toBe(2)
-  const forOne = await countAwsListings(() => run('check one'))
-  expect(await countAwsListings(() => run('check'))).toBe(forOne)
-})
+    expect(await countAwsListings(() => run('status'))).toBe(2)
+    const forOne = await countAwsListings(() => run('check one'))
+    expect(await countAwsListings(() => run('check'))).toBe(forOne)
+  },
+)
 
 describe.each([
   ['DescribeClusters', describeClusters, 1],

@@ -6,6 +6,7 @@ import { ConcurrentRunError } from '../../src/family/state/stored-state.js'
 import { Leases } from '../../src/rotation/apply/leases.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { sample } from '../harness/test-all.js'
 import { PASSWORDS, Workspace } from '../harness/workspace.js'
 import { B, EU, US } from '../world/layout.js'
 
@@ -19,14 +20,19 @@ afterEach(() => {
   ;[stdin.isTTY, stderr.isTTY] = wasTerminal
 })
 
-test.each([
-  ['--yes', {}, 'info'],
-  ['--yes', { CI: 'true' }, 'critical'],
-  ['--yes --due', {}, 'critical'],
-  ['--yes --due --all', {}, 'critical'],
-  ['--due', {}, 'critical'],
-  ['--yes --due --admin-password prompt', {}, 'critical'],
-])('at a terminal, the failure of "rotate start %s" with %j is %s', async (flags, env, severity) => {
+test.each(
+  sample(
+    [
+      ['--yes', {}, 'info'],
+      ['--yes', { CI: 'true' }, 'critical'],
+      ['--yes --due', {}, 'critical'],
+      ['--yes --due --all', {}, 'critical'],
+      ['--due', {}, 'critical'],
+      ['--yes --due --admin-password prompt', {}, 'critical'],
+    ] as const,
+    2,
+  ),
+)('at a terminal, the failure of "rotate start %s" with %j is %s', async (flags, env, severity) => {
   await using workspace = await Workspace.open('cloudhsm-cli', NOTIFY)
   ;[stdin.isTTY, stderr.isTTY] = [true, true]
   await runOnFleet(workspace.host({ ...env, ADMIN: '' }), `rotate:start ${flags}`)

@@ -5,6 +5,7 @@ import { MAX_REASON_LENGTH } from '../../src/family/state/document.js'
 import { run } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { projectPath } from '../harness/project.js'
+import { slowTest } from '../harness/slow-test.js'
 import { SETTINGS, useDrillFleet } from './drill-fleet.js'
 
 afterAll(runUtilitiesInProcess())
@@ -263,14 +264,17 @@ describe('disaster recovery', () => {
     ).toBe(4)
   })
 
-  test('--out refuses an existing file of more than 100 MB, and leaves it as it is', async () => {
-    const out = join(fleet.dir, 'huge.html')
-    await writeFile(out, '')
-    await truncate(out, 100_000_001)
-    for (const command of [failover, 'check payments'])
-      expect((await run(command, '--out', out)).stderr).toContain('limit of 100 MB')
-    expect((await stat(out)).size).toBe(100_000_001)
-  })
+  slowTest(
+    '--out refuses an existing file of more than 100 MB, and leaves it as it is',
+    async () => {
+      const out = join(fleet.dir, 'huge.html')
+      await writeFile(out, '')
+      await truncate(out, 100_000_001)
+      for (const command of [failover, 'check payments'])
+        expect((await run(command, '--out', out)).stderr).toContain('limit of 100 MB')
+      expect((await stat(out)).size).toBe(100_000_001)
+    },
+  )
 
   test('--out has the record also after a failure, and adds the next run to it', async () => {
     const out = join(fleet.dir, 'drill.json')

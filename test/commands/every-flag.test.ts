@@ -6,6 +6,7 @@ import { type Command, Config } from '@oclif/core'
 import { run, runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { projectPath } from '../harness/project.js'
+import { slowTest } from '../harness/slow-test.js'
 import { useDrillFleet } from './drill-fleet.js'
 
 afterAll(runUtilitiesInProcess())
@@ -65,22 +66,25 @@ describe.each(COMMANDS.map((command) => [command.id, command] as const))('%s', (
   })
 })
 
-test("a flag that only other commands have gets a guess only if it's another spelling", async () => {
-  const known = COMMANDS.flatMap(({ flags }) => Object.keys(flags))
-  const typed = [...new Set([...known, 'all-regions', 'no-restart'])]
-  const guesses = new Set<string>()
-  for (const { id, flags } of COMMANDS) {
-    // `check` has --no-keys as the negation of --keys.
-    const own = [...Object.keys(flags), id === 'check' && 'no-keys']
-    for (const name of typed.filter((name) => !own.includes(name))) {
-      const { exitCode, stderr } = await run(`${id} --${name}`)
-      expect(exitCode).toBe(2)
-      const guess = /did you mean --([\w-]+)/.exec(stderr)?.[1]
-      if (guess) guesses.add(`${name}: ${guess}`)
+slowTest(
+  "a flag that only other commands have gets a guess only if it's another spelling",
+  async () => {
+    const known = COMMANDS.flatMap(({ flags }) => Object.keys(flags))
+    const typed = [...new Set([...known, 'all-regions', 'no-restart'])]
+    const guesses = new Set<string>()
+    for (const { id, flags } of COMMANDS) {
+      // `check` has --no-keys as the negation of --keys.
+      const own = [...Object.keys(flags), id === 'check' && 'no-keys']
+      for (const name of typed.filter((name) => !own.includes(name))) {
+        const { exitCode, stderr } = await run(`${id} --${name}`)
+        expect(exitCode).toBe(2)
+        const guess = /did you mean --([\w-]+)/.exec(stderr)?.[1]
+        if (guess) guesses.add(`${name}: ${guess}`)
+      }
     }
-  }
-  expect([...guesses].sort()).toEqual(SPELLINGS)
-})
+    expect([...guesses].sort()).toEqual(SPELLINGS)
+  },
+)
 
 test("an empty --reason doesn't hold up a failover", async () => {
   expect((await run('dr:failover payments --lost us-east-1 --reason', '')).exitCode).toBe(0)

@@ -7,40 +7,44 @@ import { afterAll, expect, test } from '@jest/globals'
 import type { HistoryReport } from '../../src/status/history-report.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { slowTest } from '../harness/slow-test.js'
 import { A, B, EU, US } from '../world/layout.js'
 import { simulateSharedClusters } from './shared-clusters.js'
 
 afterAll(runUtilitiesInProcess())
 
-test('every command that changes a family is listed with its reason, and no dry run', async () => {
-  await using team = await openTeam()
-  const setPassword = 'users:set-password p1 --user batch --password env:NEW'
-  await team.run('rotate:start --all --yes --reason CHG-1')
-  await team.run('repair --all --yes --reason INC-2')
-  await team.run(`${setPassword} --dry-run`)
-  await team.run(`${setPassword} --to ${EU} --yes --reason HR-3`, 3)
-  await team.run(`${setPassword} --yes --reason HR-4`)
-  await team.run('users:set-password p1 --user nobody --password env:NEW --yes', 3)
-  await team.run('repair p2 --dry-run')
-  await team.run('keys:sync --all --yes --reason idle')
-  await team.run('rotate:resume p2 --yes --reason INC-5')
+slowTest(
+  'every command that changes a family is listed with its reason, and no dry run',
+  async () => {
+    await using team = await openTeam()
+    const setPassword = 'users:set-password p1 --user batch --password env:NEW'
+    await team.run('rotate:start --all --yes --reason CHG-1')
+    await team.run('repair --all --yes --reason INC-2')
+    await team.run(`${setPassword} --dry-run`)
+    await team.run(`${setPassword} --to ${EU} --yes --reason HR-3`, 3)
+    await team.run(`${setPassword} --yes --reason HR-4`)
+    await team.run('users:set-password p1 --user nobody --password env:NEW --yes', 3)
+    await team.run('repair p2 --dry-run')
+    await team.run('keys:sync --all --yes --reason idle')
+    await team.run('rotate:resume p2 --yes --reason INC-5')
 
-  const { runs }: HistoryReport = JSON.parse(await team.run('history --all --json'))
-  const rows = runs.map(({ family, kind, user, result, reason }) =>
-    [family, kind, user, result, reason].filter(Boolean).join(' '),
-  )
-  expect(rows.sort()).toEqual([
-    'p1 repair done INC-2',
-    'p1 rotate done CHG-1',
-    'p1 set-password CU:batch done HR-4',
-    'p1 set-password CU:batch failed HR-3',
-    'p1 set-password CU:nobody failed',
-    'p2 repair done INC-2',
-    'p2 resume done INC-5',
-    'p2 rotate done CHG-1',
-  ])
-  expect(new Set(runs.map(({ host }) => host))).toEqual(new Set([hostname()]))
-})
+    const { runs }: HistoryReport = JSON.parse(await team.run('history --all --json'))
+    const rows = runs.map(({ family, kind, user, result, reason }) =>
+      [family, kind, user, result, reason].filter(Boolean).join(' '),
+    )
+    expect(rows.sort()).toEqual([
+      'p1 repair done INC-2',
+      'p1 rotate done CHG-1',
+      'p1 set-password CU:batch done HR-4',
+      'p1 set-password CU:batch failed HR-3',
+      'p1 set-password CU:nobody failed',
+      'p2 repair done INC-2',
+      'p2 resume done INC-5',
+      'p2 rotate done CHG-1',
+    ])
+    expect(new Set(runs.map(({ host }) => host))).toEqual(new Set([hostname()]))
+  },
+)
 
 test('a pause and its resume are listed with the time that the Region was stopped', async () => {
   const hooks = { 'before-change': 'true', 'after-change': 'test ! -e broken' }

@@ -7,6 +7,7 @@ import { failOver } from '../../src/dr/failover/failover.js'
 import { readStatusReport } from '../../src/status/status-report.js'
 import { commandsIn } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
+import { sample } from '../harness/test-all.js'
 import { A, AP, C, EU, FIRST_PASSWORD, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 import { advisedIn, operateFleet, type Standbys } from './fleet-operator.js'
@@ -22,29 +23,35 @@ const FLEETS = {
 
 const FAIL_OVER = `dr failover --all --lost ${US}`
 
-describe.each(Object.entries(FLEETS))('with standbys that are %s', (_, standbys) => {
-  describe.each(['shared', 'own'] as const)('on %s clusters', (clusters) => {
-    test.each([
-      ['status', 'with'],
-      ['status', 'without'],
-      ['check', 'with'],
-      ['check', 'without'],
-    ])('the advice of %s leads every family through an outage, %s a route', async (first, route) => {
-      const { world, names, follow, workingStandbys, isFailedOver } = await operateFleet(
-        standbys,
-        clusters,
-      )
-      world.setLost(US)
-      await follow(first, 'dr failover')
-      expect(names.filter((name) => workingStandbys(name).length > 0)).toEqual(names)
-      expect(names.filter(isFailedOver)).toEqual(names)
+const OUTAGES = Object.entries(FLEETS).flatMap(([fleet, standbys]) =>
+  (['shared', 'own'] as const).flatMap((clusters) =>
+    ['status', 'check'].flatMap((first) =>
+      ['with', 'without'].map((route) => ({ fleet, standbys, clusters, first, route })),
+    ),
+  ),
+)
 
-      world.setLost(US, false)
-      for (const region of [EU, AP]) world.hsms.setReachable(region, route === 'with')
-      await follow('status', 'dr failback')
-      expect(names.filter(isFailedOver)).toEqual([])
-    })
-  })
+test.each(
+  sample(OUTAGES, 7),
+)('with standbys that are $fleet, on $clusters clusters, the advice of $first leads every family through an outage, $route a route', async ({
+  standbys,
+  clusters,
+  first,
+  route,
+}) => {
+  const { world, names, follow, workingStandbys, isFailedOver } = await operateFleet(
+    standbys,
+    clusters,
+  )
+  world.setLost(US)
+  await follow(first, 'dr failover')
+  expect(names.filter((name) => workingStandbys(name).length > 0)).toEqual(names)
+  expect(names.filter(isFailedOver)).toEqual(names)
+
+  world.setLost(US, false)
+  for (const region of [EU, AP]) world.hsms.setReachable(region, route === 'with')
+  await follow('status', 'dr failback')
+  expect(names.filter(isFailedOver)).toEqual([])
 })
 
 describe('--all --start', () => {

@@ -105,7 +105,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
       expect(wrongPasswordLogin).not.toBe('done')
       expect(missingUserChange).not.toBe('done')
     })
-    await fc.assert(property, { seed: 29, numRuns: TEST_ALL ? 60 : 15 })
+    await fc.assert(property, { seed: 29, numRuns: TEST_ALL ? 60 : 5 })
   })
 
   test('a password that the utility echoes is in no answer, failure or transcript', async () => {

@@ -12,6 +12,7 @@ import { type JobRequest, rotateIfDue } from '../../src/rotation/schedule.js'
 import { errorOf } from '../assertions/errors.js'
 import { expectScreen, textOf } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
+import { TEST_ALL } from '../harness/test-all.js'
 import { TWO_REGIONS } from '../world/each-call.js'
 import {
   ADMIN,
@@ -58,7 +59,7 @@ describe('--due', () => {
 
   test('a job that meets another at any call, even after the last stage, notifies nobody', async () => {
     const errors: unknown[] = []
-    for (let nth = 1; ; nth++) {
+    for (let nth = 1; ; nth += TEST_ALL ? 1 : 5) {
       const world = await rotatedWorld({ ...DAILY, ...TWO_REGIONS })
       await world.time.pass(DAY)
       world.calls.at({}, 'suspend', nth)

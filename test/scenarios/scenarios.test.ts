@@ -10,7 +10,7 @@ import { playScenario } from './play.js'
 import { Scenario } from './scenario.js'
 import { playUsersScenario } from './users.js'
 
-const SCENARIOS = TEST_ALL ? 200 : 10
+const SCENARIOS = TEST_ALL ? 200 : 5
 const USERS_SCENARIOS = TEST_ALL ? 1000 : 60
 
 test(`${SCENARIOS} random scenarios keep the promises`, async () => {

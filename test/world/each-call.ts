@@ -1,4 +1,4 @@
-import { TEST_ALL } from '../harness/test-all.js'
+import { sample } from '../harness/test-all.js'
 import { EU, type Layout, US } from './layout.js'
 import { rotatedWorld, type World } from './world.js'
 
@@ -13,8 +13,8 @@ export const TWO_REGIONS: Layout = {
   ],
 }
 
-/** The distance between the calls that are tested. `npm test` takes only a sample of them. */
-const STRIDE = TEST_ALL ? 1 : 7
+/** The distance between the calls that `npm test` takes as its sample. */
+const STRIDE = 13
 
 /**
  * Calls `play` for each of the `callNumbers` of a rotation without faults, each time with a new
@@ -31,9 +31,10 @@ export async function atEachCall(
 }
 
 /**
- * Returns the numbers of the calls made in a world, counted from 1. `npm test` gets only every
- * seventh, which still reaches each part of a rotation.
+ * Returns the numbers of the calls made in a world, counted from 1. `npm test` gets only a sample,
+ * which is spread over the whole run.
  */
 export function callNumbers(world: World): number[] {
-  return world.calls.all.flatMap((_, index) => (index % STRIDE === 0 ? [index + 1] : []))
+  const numbers = world.calls.all.map((_, index) => index + 1)
+  return sample(numbers, STRIDE)
 }

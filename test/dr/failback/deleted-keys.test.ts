@@ -16,6 +16,7 @@ import {
   WARM,
   warningsOf,
 } from '../../family/keys/key-steps.js'
+import { slowTest } from '../../harness/slow-test.js'
 import { A, AP, B, EU, KEY_MEMORY, US, USER } from '../../world/layout.js'
 import { failBackOne } from '../../world/recovery.js'
 import { rotatedWorld, type World } from '../../world/world.js'
@@ -102,7 +103,7 @@ describe('a failback to a user who has lost every key', () => {
     expect(world.hsms.labelsIn(US)).toEqual(labels)
   })
 
-  test('offers back no key that another returning Region has retired', async () => {
+  slowTest('offers back no key that another returning Region has retired', async () => {
     const clusters = [...WARM, { region: AP, hsms: 0 }]
     const world = await checkedWorld({ users: [USER, 'keyless'], clusters })
     world.hsms.deleteKey('leaked')
@@ -112,7 +113,7 @@ describe('a failback to a user who has lost every key', () => {
     expect(world.hsms.labelsIn(US)).toEqual(['signing'])
   })
 
-  test('offers back no private key that was retired without its public key', async () => {
+  slowTest('offers back no private key that was retired without its public key', async () => {
     const world = await checkedWorld({ clusters: [...WARM, { region: AP, hsms: 1 }] })
     world.hsms.makeKey(US, 'pair', { isPair: true })
     await sync(world)
@@ -132,7 +133,7 @@ describe('a failback to a user who has lost every key', () => {
     expect(findPrivateKeys()).toEqual([])
   })
 
-  test('drops "all" of --restore from the step that drops a mistyped --except', async () => {
+  slowTest('drops "all" of --restore from the step that drops a mistyped --except', async () => {
     const world = await wipedWorld()
     const stepFor = async (restore: string[]): Promise<string[]> =>
       commandsIn((await runFailback(world, { restore, except: ['laeked'] })).next)
@@ -161,19 +162,22 @@ describe('a failback to a user who has lost every key', () => {
     expect(world.hsms.labelsIn(US)).toEqual(labels)
   })
 
-  test('offers back both halves of a lost pair, and no key that the running standby has retired', async () => {
-    const world = await checkedWorld({ clusters: [...WARM, { region: AP, hsms: 0 }] })
-    world.hsms.makeKey(US, 'pair', { isPair: true })
-    await sync(world, { from: [US] })
-    world.hsms.deleteKey('leaked')
-    await runFailover(world, { start: [AP] })
-    for (const label of ['signing', 'pair']) world.hsms.deleteKey(label, US)
-    await followAlternative(world)
-    for (const region of [US, EU])
-      expect(world.hsms.labelsIn(region)).toEqual(['pair', 'pair', 'signing'])
-  })
+  slowTest(
+    'offers back both halves of a lost pair, and no key that the running standby has retired',
+    async () => {
+      const world = await checkedWorld({ clusters: [...WARM, { region: AP, hsms: 0 }] })
+      world.hsms.makeKey(US, 'pair', { isPair: true })
+      await sync(world, { from: [US] })
+      world.hsms.deleteKey('leaked')
+      await runFailover(world, { start: [AP] })
+      for (const label of ['signing', 'pair']) world.hsms.deleteKey(label, US)
+      await followAlternative(world)
+      for (const region of [US, EU])
+        expect(world.hsms.labelsIn(region)).toEqual(['pair', 'pair', 'signing'])
+    },
+  )
 
-  test('keeps --restore in the step after a pause, for this family alone', async () => {
+  slowTest('keeps --restore in the step after a pause, for this family alone', async () => {
     const world = await wipedWorld()
     const request = { restore: ['all'], confirm: world.confirm, confirmKeys: async () => false }
     const { next } = await world.run((family) => failBackOne(family, request), {
@@ -195,14 +199,17 @@ describe('a failback with --yes', () => {
     expect((await runFailback(world, { except: ['leaked'] })).isOver).toBe(true)
   })
 
-  test("gives a source that has started from an older backup the cold cluster's key", async () => {
-    const world = await checkedWorld({ clusters: COLD })
-    await runFailover(world, { start: [EU] })
-    replaceHsms(world, A, 'all')
-    world.hsms.deleteKey('signing', US)
-    expect((await runFailback(world)).outcome).toBe('done')
-    expect(world.hsms.labelsIn(US)).toEqual(BOTH)
-  })
+  slowTest(
+    "gives a source that has started from an older backup the cold cluster's key",
+    async () => {
+      const world = await checkedWorld({ clusters: COLD })
+      await runFailover(world, { start: [EU] })
+      replaceHsms(world, A, 'all')
+      world.hsms.deleteKey('signing', US)
+      expect((await runFailback(world)).outcome).toBe('done')
+      expect(world.hsms.labelsIn(US)).toEqual(BOTH)
+    },
+  )
 
   test('brings a key home that a first check has seen during the outage', async () => {
     const world = await rotatedWorld({ keys: KEYS, clusters: WARM })
@@ -213,7 +220,7 @@ describe('a failback with --yes', () => {
     expect(world.hsms.labelsIn(US)).toContain('new')
   })
 
-  test("brings a key home although the cold start couldn't store its listing", async () => {
+  slowTest("brings a key home although the cold start couldn't store its listing", async () => {
     const world = await checkedWorld({ clusters: COLD })
     const allow = world.calls.at({ name: 'PutSecretValue', label: KEY_MEMORY }, 'deny', 'always')
     expect((await runFailover(world, { start: [EU] })).outcome).toBe('done')

@@ -13,6 +13,7 @@ import { commandsIn } from '../../assertions/screens.js'
 import { runOnFleet } from '../../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../../harness/in-process-utilities.js'
 import { simulate } from '../../harness/simulator.js'
+import { slowTest } from '../../harness/slow-test.js'
 import { HSM_WRITES } from '../../world/calls.js'
 import { A, ADMIN_STATE, AP, B, C, EU, STATE, US, USER } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
@@ -39,7 +40,7 @@ describe('a test cluster and production in one account', () => {
   }))
   const INIT = `init pay --user app --yes --region ${US}`
 
-  test("no command uses the test's state for production", async () => {
+  slowTest("no command uses the test's state for production", async () => {
     await using fleet = await simulate({ version: 1, families })
     const run = (line: string) =>
       runOnFleet({ cwd: fleet.dir, env: { ...fleet.env, ...env } }, line)
