@@ -3,7 +3,7 @@ import { verdictOnIncident } from '../../../src/cli/views/incident-verdict.js'
 import type { FamilyRecord, RegionRecord, RunRecord } from '../../../src/dr/record/record-schema.js'
 import { AP, US } from '../../world/layout.js'
 
-/** How one command can end. test/dr/record/record.test.ts gets such results from real commands. */
+/** How one command can end. test/dr/record gets such results from real commands. */
 const ENDINGS = {
   worked: failover({ outcome: 'done', lost: [US], regions: regions(true, true) }),
   partly: failover({ outcome: 'partial', lost: [US], regions: regions(true, null) }),
