@@ -69,7 +69,7 @@ describe('--due', () => {
         .result()
         .catch((error) => errors.push(error))
     }
-    expect(errors.length).toBeGreaterThan(10)
+    expect(errors.length).toBeGreaterThan(TEST_ALL ? 10 : 5)
     expect(errors.filter(failureNotice)).toEqual([])
   })
 
