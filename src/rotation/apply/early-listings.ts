@@ -20,10 +20,10 @@ export class EarlyListings {
   }
 
   /**
-   * Notes that a verifying login begins in a Region.
-   * @param isLast whether it's expected to be the last one on its cluster
+   * Discards a Region's listing as a verifying login begins there, and asks AWS for a new one if
+   * that login is expected to be the last on its cluster.
    */
-  noteLogin(region: RegionName, isLast: boolean): void {
+  renewAtLogin(region: RegionName, isLast: boolean): void {
     if (isLast) this.#byRegion.set(region, prefetch(this.family.listClusters(region)))
     else this.#byRegion.take(region)
   }

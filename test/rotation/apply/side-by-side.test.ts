@@ -10,7 +10,9 @@ import {
   ADMIN_PASSWORD,
   ADMIN_SECRET,
   AP,
+  B,
   EU,
+  FIRST_HSM,
   FIRST_PASSWORD,
   type Layout,
   STATE,
@@ -18,10 +20,11 @@ import {
   USER,
 } from '../../world/layout.js'
 import { Process } from '../../world/process.js'
-import { World } from '../../world/world.js'
+import { rotatedWorld, World } from '../../world/world.js'
 
 const AWS_MS = 50
 const HSM_MS = 100
+const OUTDATED_SECRET = JSON.stringify({ username: USER, password: FIRST_PASSWORD.reveal() })
 
 describe('waits in sequence', () => {
   test.each([
@@ -96,6 +99,14 @@ describe("the plan's listing and quorum", () => {
     expect(world.calls.matching({ name: 'listUsers', clusterId: A })).toHaveLength(2)
     expect(world.calls.matching({ name: 'quorum', clusterId: A })).toHaveLength(2)
   })
+})
+
+test("a listing's age counts from the question, since a slow answer may be outdated", async () => {
+  const world = timedWorld({ clusters: [{ region: US, hsms: 1 }] }, ({ name }) =>
+    name === 'listUsers' ? 5_000 : undefined,
+  )
+  await world.change('rotate')
+  expect(world.calls.matching({ name: 'listUsers' })).toHaveLength(2)
 })
 
 describe('the listing that looks for new HSMs', () => {
@@ -177,6 +188,58 @@ test("the applications' secret is written only once the state has recorded that"
   )
   expect(ofState).toMatchObject({ secret: STATE })
   expect(ofSecret).toMatchObject({ secret: world.secretOf(), sentAt: ofState?.endedAt })
+})
+
+test('with alternate, a failed read of the secret leaves running applications unmarked', async () => {
+  const world = await rotatedWorld({ alternate: true, hooks: 'only-after' })
+  const lastPublished = world.state(EU)?.lastPublished
+  world.calls.at({ name: 'setPassword', region: EU }, () =>
+    world.calls.at({ name: 'GetSecretValue', secret: world.secretOf(), region: EU }, 'deny'),
+  )
+  expect(await world.change('rotate')).toMatchObject({ outcome: 'paused', converged: [US] })
+  expect(world.state(EU)).toMatchObject({ lastPublished, changing: { owesAfterChange: false } })
+})
+
+test('a secret that is overwritten during a repair is written again only after the state', async () => {
+  const world = await rotatedWorld({ clusters: [{ region: US, hsms: 2 }] })
+  const secret = world.secretOf()
+  const [published] = world.published(US)
+  world.hsms.setPassword(USER, FIRST_PASSWORD, FIRST_HSM)
+  world.calls.at({ name: 'setPassword' }, () => world.cloud.write(US, secret, OUTDATED_SECRET))
+  let wasOwed: boolean | undefined
+  world.calls.at(
+    { name: 'PutSecretValue', secret },
+    () => {
+      wasOwed = world.state(US)?.changing?.owesAfterChange
+    },
+    'always',
+  )
+  await world.change('repair')
+  expect(world.published(US)).toEqual([published])
+  expect(wasOwed).toBe(true)
+})
+
+test("a cold Region's state isn't needed for the writes of another Region in its stage", async () => {
+  const clusters = [US, EU, AP].map((region) => ({ region, hsms: region === AP ? 0 : 1 }))
+  const world = timedWorld({ clusters, settings: { stages: [[US], [EU, AP]] } }, ({ name }) =>
+    name === 'before-change' ? 30_000 : undefined,
+  )
+  world.calls.onArrived = ({ name, region }) => {
+    if (name === 'before-change' && region === AP)
+      world.calls.at({ name: 'GetSecretValue', secret: STATE, region: AP }, 'deny', 'always')
+  }
+  expect(await world.change('rotate')).toMatchObject({ converged: [US, EU], undone: [] })
+})
+
+test('an HSM that AWS has replaced during an earlier stage is known before its Region stops', async () => {
+  const world = timedWorld()
+  world.calls.at({ name: 'before-change', region: US }, () => {
+    const [replaced] = world.hsms.in(EU)
+    world.hsms.add(B)
+    world.hsms.remove(replaced?.hsmId ?? '')
+  })
+  expect((await world.change('rotate')).outcome).toBe('done')
+  expect(callsWhileDown(world, EU).map(({ name }) => name)).not.toContain('open')
 })
 
 describe("the next stage's pings", () => {
