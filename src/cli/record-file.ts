@@ -47,7 +47,7 @@ export async function requireSameOutage(
   }
 
   const closedNames = closedNamesIn(runs)
-  const conflicts = await families.readEach(async ({ aws, settings: { name, members } }) => {
+  const conflicts = await families.runEach(async ({ aws, settings: { name, members } }) => {
     if ((await aws.isSimulated(members[0])) !== runs.some((run) => run.simulated))
       return `${out} can't hold both simulated and real runs`
     const isInOutage = declaresOutage || currentOutage(statesByFamily.get(name) ?? []) !== null

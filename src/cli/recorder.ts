@@ -97,7 +97,7 @@ export class Recorder {
     const takesLostFromState = name === 'failover' && !flags.lost
     // A private network may have no route to STS, so ask it only if the record will be used.
     if (flags.out || flags.json)
-      this.#callers = families.readEach(async (family, skip) =>
+      this.#callers = families.runEach(async (family, skip) =>
         identifyCaller(family, takesLostFromState ? (await readFamily(family, skip)).skip : skip),
       )
     this.#followEvents(families.names.length === 1 ? families.names[0] : undefined)

@@ -57,7 +57,7 @@ export interface Diagnosis {
  */
 export async function diagnoseFamilies(families: Families): Promise<Diagnosis> {
   const [family] = families.opened as [FamilyContext]
-  const outcomes = await families.readEach(diagnoseFamily)
+  const outcomes = await families.runEach(diagnoseFamily)
   throwIfInterrupted(family.io.signal)
   const allChecks = outcomes.flatMap(({ result }) =>
     result instanceof LockstepError ? failedCheck('config', null, result) : result,

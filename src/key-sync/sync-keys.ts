@@ -69,7 +69,7 @@ export async function syncKeys(
   request: KeySyncRequest,
 ): Promise<(KeySyncResult | FailedResult)[]> {
   families.requireIncluded([...request.from, ...request.to])
-  const planResults = await families.readEach((family, skip) =>
+  const planResults = await families.runEach((family, skip) =>
     planForRequest(family, skip, request),
   )
   const { io } = families.opened[0] as FamilyContext
@@ -103,7 +103,7 @@ export async function syncKeys(
     // A copy that another family can see may conflict with that family's copies, or shift the pages
     // of its listing. So on a shared cluster, such plans take turns. The others need no turns.
     await families.changeEach(applyOneOf(plansWithWork.filter(isVisibleToOthers)))
-    await families.readEach(applyOneOf(plansWithWork.filter((plan) => !isVisibleToOthers(plan))))
+    await families.runEach(applyOneOf(plansWithWork.filter((plan) => !isVisibleToOthers(plan))))
   }
   const familyResults = planResults
     .map(toCommandResult)

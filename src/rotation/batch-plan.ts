@@ -32,7 +32,7 @@ export async function planBatch(
   planFamily: (family: FamilyContext, skip: Skip) => Promise<PlannedChange | null>,
 ): Promise<BatchPlan> {
   const byFamily = new Map<FamilyContext, PlannedChange | LockstepError>()
-  await families.readEach(async (family, skip) => {
+  await families.runEach(async (family, skip) => {
     const plan = await catchExpected(planFamily(family, skip))
     if (plan !== null) byFamily.set(family, plan)
     if (!(plan instanceof LockstepError)) await plan?.sessions.close()

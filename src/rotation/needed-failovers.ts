@@ -43,7 +43,7 @@ export async function withNeededFailovers<Result extends CommandResult>(
       failovers.set(name, nextStep(family, snapshot.allRegions, snapshot.skip, { observations }))
   }
 
-  if (silent.length > 0) await families.readEach(pingOthers)
+  if (silent.length > 0) await families.runEach(pingOthers)
   const updated = results.map((result) => {
     const next = failovers.get(result.family)
     return next && !(result instanceof FailedResult) ? { ...result, next } : result

@@ -30,7 +30,7 @@ export async function failOver(
 ): Promise<(FailoverResult | FailedResult)[]> {
   requireStartable(families, request.start ?? [])
   // Check all families first, so that repairing one can't delay the news that another works.
-  const outcomes = await families.readEach(async (family, skip) =>
+  const outcomes = await families.runEach(async (family, skip) =>
     FamilyFailover.begin(family, await withLostRegions(family, skip, request), request),
   )
   const runs = withoutErrors(outcomes.map(({ result }) => result))

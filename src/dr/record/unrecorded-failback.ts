@@ -22,7 +22,7 @@ export async function readStates(
   families: Families,
   command: RunRecord['command'],
 ): Promise<StatesByFamily> {
-  const outcomes = await families.readEach(async (family, skip) =>
+  const outcomes = await families.runEach(async (family, skip) =>
     command === 'failback'
       ? readRegionsWaitingForLost(family, skip)
       : (await readFamily(family, skip)).allRegions,

@@ -102,7 +102,7 @@ export class Families {
    * Runs work that needs no admin's login for each family, up to eight at a time. The results are
    * in the order of `names`.
    */
-  readEach<Result>(work: Work<Result>): Promise<FamilyOutcome<Result>[]> {
+  runEach<Result>(work: Work<Result>): Promise<FamilyOutcome<Result>[]> {
     return this.#run(
       this.selections.map((selection) => [selection]),
       READ_CONCURRENCY,
