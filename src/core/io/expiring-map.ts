@@ -29,4 +29,9 @@ export class ExpiringMap<Key, Value> {
     this.#entries.delete(key)
     return value
   }
+
+  /** Removes all entries. An expired one otherwise keeps its memory. */
+  clear(): void {
+    this.#entries.clear()
+  }
 }

@@ -1,7 +1,9 @@
 // What a change asks side by side, and how long it trusts an answer that it has got ahead of time.
 
 import { describe, expect, jest, test } from '@jest/globals'
+import { Skip } from '../../../src/core/model/skip.js'
 import type { ClusterSettings } from '../../../src/family/settings/settings.js'
+import { clusterTarget } from '../../../src/hsm/api/target.js'
 import { rotateAdmins } from '../../../src/rotation/rotate-admins.js'
 import type { Call } from '../../world/calls.js'
 import {
@@ -99,6 +101,24 @@ describe("the plan's listing and quorum", () => {
     expect(world.calls.matching({ name: 'listUsers', clusterId: A })).toHaveLength(2)
     expect(world.calls.matching({ name: 'quorum', clusterId: A })).toHaveLength(2)
   })
+})
+
+test('a listing is forgotten when its session ends, so that many families need no more memory', async () => {
+  const world = timedWorld({ clusters: [{ region: US, hsms: 1 }] })
+  await world.run(async (family) => {
+    const [cluster] = await family.listClusters(US)
+    if (!cluster) throw new Error('the layout lacks its cluster')
+    const target = clusterTarget(cluster, Skip.NOTHING)
+    const client = await family.openClient([cluster])
+    const first = await client.open([target], family.io.signal)
+    await first.listUsers(target)
+    await first.close()
+    const second = await client.open([target], family.io.signal)
+    const options = { beforeSend: async () => undefined }
+    await second.login(target, { type: 'CO', name: ADMIN }, ADMIN_PASSWORD, options)
+    await second.close()
+  })
+  expect(world.calls.matching({ name: 'listUsers' })).toHaveLength(2)
 })
 
 test("a listing's age counts from the question, since a slow answer may be outdated", async () => {
