@@ -234,6 +234,7 @@ describe('the runbook of several families', () => {
       [['e'], expect.stringContaining('e takes two rotations')],
     ])
     const [, withCli = '', withCmu = ''] = runbook.split('### Set the password of ')
+    expect(withCli).toContain("your family's lines, check the result.\n`cluster hsm-info` must")
     expect(withCli).toMatch(/^a, b, d and e\n.*must list as many HSMs/s)
     expect(withCli.match(/^For .*|^login .* admin$/gm)).toEqual([
       ...['a', 'b', 'd'].flatMap((name) => [
