@@ -133,7 +133,23 @@ export class KeyChecker {
         (key) =>
           includesDeleted || isRestoredBy(run, key) || !this.deletions.wasDeleted(key.reference),
       )
-    for (const { reference } of needed) this.#requireKey(12, run, hsm, reference)
+    for (const { reference } of needed) {
+      // Exception "partial-key": a failback doesn't wait for such a key, but can't end with 0.
+      if (includesDeleted || !this.#wasOnlyOnSiblings(run, hsm, reference))
+        this.#requireKey(12, run, hsm, reference)
+    }
+  }
+
+  /** Tells whether only other HSMs of an HSM's own cluster had a key before a run copied it. */
+  #wasOnlyOnSiblings(run: StartedCommand, hsm: PlacedHsm, reference: string): boolean {
+    const copiedTo = this.world.calls
+      .matching({ name: 'replicateKey', pid: run.process.pid })
+      .flatMap(({ key, clusterId }) => (key === reference ? [clusterId] : []))
+    const holders = [...(this.#visibleKeys.get(run) ?? [])]
+      .filter(([, keys]) => keys.some((key) => key.reference === reference))
+      .flatMap(([holder]) => (copiedTo.includes(holder.clusterId) ? [] : [holder]))
+    const isSibling = (holder: PlacedHsm) => holder !== hsm && holder.clusterId === hsm.clusterId
+    return holders.length > 0 && holders.every(isSibling)
   }
 
   /** Checks that every HSM has the keys if a run says "copied", "done" or "ready" (promises 3 and 12). */
