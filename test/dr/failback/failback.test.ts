@@ -30,6 +30,15 @@ describe('dr failback', () => {
     expect(commandsIn(next)).toContain('lockstep rotate resume payments')
   })
 
+  test("a key that only one of the standby's HSMs has is copied, and left to AWS there", async () => {
+    const world = await rotatedWorld({ clusters: TWO_BY_TWO })
+    await failOverFromSource(world)
+    world.hsms.makeKey(EU, 'half')
+    world.hsms.deleteKey('half', world.hsms.in(EU)[1]?.hsmId)
+    expect(await failBackToSource(world)).toMatchObject({ outcome: 'partial', returned: [US] })
+    expect(world.hsms.labelsIn(US)).toContain('half')
+  })
+
   test('a failback right after the failover ends the outage, although reads lag', async () => {
     const world = await rotatedWorld({ clusters: TWO_BY_TWO })
     await world.time.pass(MINUTE)
