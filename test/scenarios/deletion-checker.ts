@@ -87,6 +87,17 @@ export class DeletionChecker {
     }
   }
 
+  /**
+   * Ends the deletions of a key that a person has given back to its lost owner.
+   * Exception "returned-owner": to lockstep, someone has put that key on the same HSMs again.
+   */
+  onOwnerReturned(reference: string): void {
+    const deletion = this.#open.find(({ key }) => key.reference === reference)
+    if (deletion === undefined) return
+    this.events.push('ended: returned-owner')
+    this.#end(deletion, false)
+  }
+
   #observeCluster(region: string, clusterId: string): void {
     const hsms = this.world.hsms.in(clusterId)
     const hsmIds: string[] = hsms.map(({ hsmId }) => hsmId)

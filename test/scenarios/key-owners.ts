@@ -46,6 +46,7 @@ export function returnKeysToOwners({ world, checker, log }: Scenario, step: Step
       log.add(`a person gives ${reference} back to ${key.owner} on ${placed.hsmId}`)
       placed.hsm.keys.set(reference, key)
       checker.done.onFault()
+      checker.deletions.onOwnerReturned(reference)
     }
   }
   return log.lines.length > linesBefore
