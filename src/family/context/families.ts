@@ -31,7 +31,7 @@ interface FamilySelection {
 /** What reports call a name that lockstep.yaml lacks, since that may be a misplaced password. */
 export const UNKNOWN_FAMILY = '(unknown)'
 
-const READ_CONCURRENCY = 8
+const RUN_CONCURRENCY = 8
 const CHANGE_CONCURRENCY = 4
 
 /**
@@ -105,7 +105,7 @@ export class Families {
   runEach<Result>(work: Work<Result>): Promise<FamilyOutcome<Result>[]> {
     return this.#run(
       this.selections.map((selection) => [selection]),
-      READ_CONCURRENCY,
+      RUN_CONCURRENCY,
       work,
     )
   }
