@@ -1,6 +1,6 @@
 // The plan of one family's sync: the keys to copy and to share.
 
-import { sameName } from '../core/model/hsm-user.js'
+import { isFamilyUser } from '../core/model/hsm-user.js'
 import type { Skip } from '../core/model/skip.js'
 import type { FamilyContext } from '../family/context/family.js'
 import type { MissingKey } from '../family/keys/compare-keys.js'
@@ -42,8 +42,7 @@ export function hasWork(plan: KeySyncPlan): boolean {
 
 /** Tells whether a user outside the family can see a key that a plan copies or shares. */
 export function isVisibleToOthers(plan: KeySyncPlan): boolean {
-  const { users } = plan.family.settings
-  const isOutsider = (name: string): boolean => !users.some((user) => sameName(user.name, name))
+  const isOutsider = (name: string): boolean => !isFamilyUser(name, plan.family.settings)
   return [...copyableKeys(plan), ...plan.unshared].some(
     ({ key }) => isPublicKey(key) || userNamesOf(key).some(isOutsider),
   )

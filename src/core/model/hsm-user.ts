@@ -49,6 +49,14 @@ export function sameName(a: string, b: string): boolean {
   return a.length === b.length && a.toLowerCase() === b.toLowerCase()
 }
 
+/** Tells whether one of the `users` of a family, or of a change, has this name. */
+export function isFamilyUser(
+  name: string,
+  { users }: { readonly users: readonly HsmUserRef[] },
+): boolean {
+  return users.some((user) => sameName(user.name, name))
+}
+
 /** Tells whether two references have the same type and name, as an HSM compares them. */
 export function sameUser(a: HsmUserRef, b: HsmUserRef): boolean {
   return normalizeUserType(a.type) === normalizeUserType(b.type) && sameName(a.name, b.name)
