@@ -2,6 +2,7 @@
 // Each seed gives one scenario of a family, and one of the `users` commands.
 
 import { parseArgs } from 'node:util'
+import { requireGoneKeysStep } from './deletions.js'
 import { playScenario } from './play.js'
 import { playUsersScenario } from './users.js'
 
@@ -54,6 +55,7 @@ if (failed.length > 0) {
   console.log(`To read the first that hasn't:\nnpm run scenarios -- --count 1 --seed ${failed[0]}`)
   process.exitCode = 1
 }
+requireGoneKeysStep(played, [...keyCounts.keys()])
 
 function formatCounts(counts: ReadonlyMap<string, number>): string {
   return (

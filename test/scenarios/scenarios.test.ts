@@ -6,6 +6,7 @@ import { TEST_ALL } from '../harness/test-all.js'
 import type { PlacedHsm } from '../world/hsms.js'
 import { EU, KEY_MEMORY, STATE, US } from '../world/layout.js'
 import { MAX_READ_LAG_MS, rotatedWorld } from '../world/world.js'
+import { requireGoneKeysStep } from './deletions.js'
 import { playScenario } from './play.js'
 import { Scenario } from './scenario.js'
 import { playUsersScenario } from './users.js'
@@ -14,10 +15,13 @@ const SCENARIOS = TEST_ALL ? 200 : 5
 const USERS_SCENARIOS = TEST_ALL ? 1000 : 60
 
 test(`${SCENARIOS} random scenarios keep the promises`, async () => {
+  const allKeyEvents: string[] = []
   for (let seed = 1; seed <= SCENARIOS; seed++) {
-    const { violation, lines } = await playScenario(seed)
+    const { violation, lines, keyEvents } = await playScenario(seed)
     if (violation !== null) throw new Error([`Scenario ${seed}:`, ...lines].join('\n'))
+    allKeyEvents.push(...keyEvents)
   }
+  requireGoneKeysStep(SCENARIOS, allKeyEvents)
 })
 
 test(`in ${USERS_SCENARIOS} random scenarios, the steps of the users commands end, and lock nobody`, async () => {

@@ -8,7 +8,7 @@ import { sameName } from '../../core/model/hsm-user.js'
 import { formatList } from '../../core/text/format.js'
 import { isDeleted, type KeyListing, type MissingKey } from '../../family/keys/compare-keys.js'
 import { restoreValuesFor } from '../../family/keys/deleted-keys.js'
-import { keysDetail } from '../../family/keys/key-findings.js'
+import { GONE_KEYS_REMEDY, keysDetail } from '../../family/keys/key-findings.js'
 import { isPublicKey, pairFinder, userNamesOf } from '../../family/keys/keys.js'
 import { isNamed } from '../../key-sync/compare.js'
 import type { KeySyncPlan } from '../../key-sync/sync-plan.js'
@@ -32,10 +32,9 @@ export function requireNotWiped(plan: KeySyncPlan, returning: readonly RegionNam
     ({ key }) => key.reference,
   )
   const keys = lost.map(({ key }) => key)
-  const holders = formatList([...new Set(lost.map(({ from }) => from.region))])
   throw new WipedUserError(
     new Message(`someone has deleted every key of ${formatList(users)}`, keysDetail(keys)),
-    `If they are meant to be gone, delete them in ${holders} too, or add --except with their labels.`,
+    `${GONE_KEYS_REMEDY} To fail back without them, add --except with their labels.`,
     restoreValuesFor(keys, plan.missing),
   )
 }

@@ -19,9 +19,17 @@ import {
 } from './compare-keys.js'
 import { formatKey } from './keys.js'
 
-/** The remedy for keys that lockstep won't copy. */
+/**
+ * The remedy for keys that have disappeared from a cluster. They may have been retired, or lost by
+ * mistake or with an HSM, and lockstep can't tell which. People who aren't sure follow this step, so it
+ * neither destroys the last copies nor brings a leaked key back.
+ */
+export const GONE_KEYS_REMEDY =
+  'Find out why those keys are gone, and leave their last copies alone until you know. If they were retired on purpose, see "Retire a key" in docs/keys.md.'
+
+/** The remedy for keys that lockstep won't copy. Like `GONE_KEYS_REMEDY`, it changes no key on a guess. */
 export const COPY_BY_HAND_REMEDY =
-  'Compare the keys in CloudHSM CLI. As their owner, copy those that you need, and delete those that are meant to be gone.'
+  'Compare the keys in CloudHSM CLI, and leave their last copies alone until you know why they differ. Copy those that you need, as their owner. For any that were retired on purpose, see "Retire a key" in docs/keys.md.'
 
 /** The remedy for a user whose ID differs between the HSMs of a cluster. */
 export const ONE_ID_REMEDY =
