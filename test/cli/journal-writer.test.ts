@@ -202,10 +202,11 @@ describe('a sync', () => {
   test('writes no journal into an empty secret, which would become the state', async () => {
     const world = new World({ keys: [] })
     world.hsms.makeKey(US, 'new')
+    world.calls.at({ name: 'PutSecretValue', label: 'AWSCURRENT' }, 'deny', 'always')
     const { events } = await runSync(world)
     expect(world.hsms.labelsIn(EU)).toEqual(['new'])
     expect(world.calls.matching({ label: JOURNAL })).toEqual([])
-    expect(events.filter(({ type }) => type === 'warning')).toEqual([])
+    expect(JSON.stringify(events)).not.toContain('history')
   })
 })
 

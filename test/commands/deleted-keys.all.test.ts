@@ -66,3 +66,18 @@ test('with a state in files, every listing is remembered, and both commands take
     [undefined, 1],
   ])
 })
+
+test('a first sync leaves a state in files alone if that would need a new passphrase', async () => {
+  await using fleet = await simulate(fleetFixture('drill.yaml'))
+  const payments = {
+    source: `${US}/${A}`,
+    destinations: [`${EU}/${B}`],
+    users: ['app_crypto'],
+    secret: 'hsm/payments/{user}',
+    state: 'file:state',
+  }
+  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify({ families: { payments } }))
+  const sync = await runOnFleet({ env: fleet.env, cwd: fleet.dir }, 'keys:sync --yes')
+  expect(sync.exitCode).toBe(0)
+  expect(sync.stdout + sync.stderr).not.toContain('passphrase')
+})

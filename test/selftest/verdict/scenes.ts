@@ -352,6 +352,14 @@ export const EMPTY_STATES: readonly Scene[] = [
     },
   ).map(withAdminState),
   ...forGroups(
+    ['keys'],
+    'its dry run leaves an empty state usable',
+    async (deployment, { line }) => {
+      await deployment.succeed(`${line} --dry-run`)
+      await deployment.succeed(line)
+    },
+  ),
+  ...forGroups(
     ['check', 'change', 'alternate', 'keys', 'set', 'sync'],
     "a job repeats a refused login, and can't write its empty state",
     async (deployment, { line, user }) => {
