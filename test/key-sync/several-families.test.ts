@@ -5,14 +5,14 @@ import { manyFamilies } from '../world/many-families.js'
 import type { World } from '../world/world.js'
 
 const NAMES = ['a', 'b', 'c']
+const CONFIRMED = { from: [], to: [], dryRun: false, confirm: async () => true }
 
 /** Syncs three families that share their clusters, after `makeKeys` has given them new keys. */
 async function syncAll(makeKeys: (world: World) => void) {
   const { world, run, open } = manyFamilies({ a: [0, 4], b: [0, 4], c: [0, 4] })
   await run()
   makeKeys(world)
-  const request = { from: [], to: [], dryRun: false, confirm: async () => true }
-  const results = await world.run(async (family) => syncKeys(await open(family, NAMES), request))
+  const results = await world.run(async (family) => syncKeys(await open(family, NAMES), CONFIRMED))
   const copies = world.calls.matching({ name: 'replicateKey' })
   const inFlightAt = (time: number): number =>
     copies.filter(({ sentAt, endedAt = Infinity }) => sentAt <= time && time < endedAt).length
@@ -46,4 +46,13 @@ describe('a sync of families that share their clusters', () => {
     })
     expect(outcomes).toEqual(['done', 'done', 'done'])
   })
+})
+
+test("--restore may name a key that only one of a sync's families has", async () => {
+  const { world, run, open } = manyFamilies({ a: [0, 4], b: [0, 4], c: [0, 4] })
+  await run()
+  world.hsms.makeKey(US, 'of b', { owner: 'b' })
+  const request = { ...CONFIRMED, restore: ['of b'] }
+  const results = await world.run(async (family) => syncKeys(await open(family, NAMES), request))
+  expect(results.map(({ outcome }) => outcome)).toEqual(['done', 'done', 'done'])
 })
