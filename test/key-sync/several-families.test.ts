@@ -39,6 +39,15 @@ describe('a sync of families that share their clusters', () => {
     })
   })
 
+  test("doesn't call a family declined if a signal comes before its turn", async () => {
+    const { outcomes } = await syncAll(({ hsms, calls }) => {
+      hsms.makeKey(US, 'of a', { owner: 'a', isPair: true })
+      hsms.makeKey(US, 'of b', { owner: 'b' })
+      calls.at({ name: 'replicateKey' }, 'signal')
+    })
+    expect(outcomes).toEqual(['paused', 'failed', 'done'])
+  })
+
   test('copies a shared key before a family that uses it compares for the last time', async () => {
     const { outcomes } = await syncAll(({ hsms }) => {
       for (const owner of ['a', 'b']) hsms.makeKey(US, `of ${owner}`, { owner })
