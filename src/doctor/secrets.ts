@@ -6,7 +6,7 @@ import { type PublishedSecret, readSecret, secretsOf } from '../family/secrets/p
 import { parseSecretSource, readPassword } from '../family/settings/password-source.js'
 import { type ClusterOrRegionSettings, settingsIn } from '../family/settings/settings.js'
 import { STATE_KINDS } from '../family/settings/state-location.js'
-import { LAST_STATE_LABEL, STAGING_LABELS } from '../family/state/secrets-manager-backend.js'
+import { OWN_LABELS } from '../family/state/secrets-manager-backend.js'
 import { type CheckMessage, type DoctorCheck, runCheck } from './doctor-check.js'
 
 /** Checks a Region's state, its applications' secrets and the admin's password. */
@@ -35,14 +35,13 @@ async function checkStateAndLabels(
   const { kind, value } = family.settings.state
   if (!STATE_KINDS[kind].isAwsSecret) return message
   const secret = family.secretNamed(value, family.scopeOf(region))
-  const labels = [...Object.values(STAGING_LABELS), LAST_STATE_LABEL]
-  const error = await catchExpected(settleAll(labels.map((label) => secret.read(label))))
+  const error = await catchExpected(settleAll(OWN_LABELS.map((label) => secret.read(label))))
   if (!(error instanceof LockstepError)) return message
   if (!hasCode(error, 'AWS_DENIED')) throw error
   return {
     unchecked: new Message(
       `a policy denies other labels than AWSCURRENT of ${secret.label}`,
-      `Allow ${formatList(labels)}. Otherwise a deleted key may come back, the history lacks runs, and a damaged state is harder to restore.`,
+      `Allow ${formatList(OWN_LABELS)}. Otherwise a deleted key may come back, the history lacks runs, and a damaged state is harder to restore.`,
     ),
   }
 }

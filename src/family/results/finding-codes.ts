@@ -20,7 +20,7 @@ export const PROBLEM_CODES = {
   SECRET_UNUSABLE:
     'A secret is missing or damaged, Regions share it, or one of its replicas has failed, in any Region or account',
   STATE_UNUSABLE:
-    'The state is missing, damaged or replicated, or belongs to other clusters. Or [`admin-state` is empty](troubleshooting.md#admin-state-is-empty), although the second admin exists',
+    'The state is missing, damaged, emptied or replicated, or belongs to other clusters. Or [`admin-state` is empty](troubleshooting.md#admin-state-is-empty), although the second admin exists',
   NOT_IN_REGION: "The admin's password is in another Region's secret",
   IN_USE: 'Another run is at work, so the check tried no login',
   NO_BACKUP: 'A Region without HSMs has no backup to start from',
