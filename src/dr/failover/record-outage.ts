@@ -1,6 +1,7 @@
 // Writes a failover's outage into the state of each remaining Region.
 
 import { fetchCallerLabel } from '../../aws/aws.js'
+import { WrongDateError } from '../../aws/errors.js'
 import type { RegionCheckRequest } from '../../check/check-region.js'
 import {
   catchExpected,
@@ -80,7 +81,9 @@ async function recordInRegion(
     listed instanceof LockstepError
       ? hasCode(listed, 'CLUSTER_NOT_FOUND') || family.states.mayBeForeign(state)
       : family.states.hasOtherCertificate(state)
-  if (state.damage || isForeign) return { listed, write: 'not-written' }
+  // A state in files needs no AWS, so nothing else would keep a wrong date out of it.
+  if (state.damage || isForeign || listed instanceof WrongDateError)
+    return { listed, write: 'not-written' }
 
   throwIfInterrupted(family.io.signal)
   const stateError = await catchExpected(
