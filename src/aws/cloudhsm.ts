@@ -13,6 +13,7 @@ import { sanitizeUntrusted } from '../core/text/printable.js'
 import { tryOrNull } from '../core/try-or-null.js'
 import { accountOf } from './arn.js'
 import { type Aws, type AwsScope, sanitizeAwsName, scopeKey } from './aws.js'
+import { loadCloudHsmSdk } from './cloudhsm-sdk.js'
 import { awsError, timeoutSignal } from './errors.js'
 
 /** A backup as `DescribeBackups` reports it. */
@@ -54,7 +55,7 @@ export async function describeClusters(
   scope: AwsScope,
   limitMs?: number,
 ): Promise<readonly Cluster[]> {
-  const { paginateDescribeClusters } = await import('@aws-sdk/client-cloudhsm-v2')
+  const { paginateDescribeClusters } = await loadCloudHsmSdk()
   try {
     const client = await aws.cloudHsm(scope)
     // The limit includes the wait for another family's listing.
@@ -79,7 +80,7 @@ export async function describeClusters(
  * @throws {LockstepError} one of the `AWS_` codes, or `INTERRUPTED`
  */
 export async function describeBackups(aws: Aws, scope: AwsScope): Promise<readonly Backup[]> {
-  const { paginateDescribeBackups } = await import('@aws-sdk/client-cloudhsm-v2')
+  const { paginateDescribeBackups } = await loadCloudHsmSdk()
   try {
     return await aws.listingCache.get('backups', scopeKey(scope), async () => {
       const client = await aws.cloudHsm(scope)

@@ -7,6 +7,7 @@ import { isRegionName, type RegionName } from '../core/ids.js'
 import { type GuardedIo, withInterruptGuard } from '../core/io/interrupt-guard.js'
 import type { Io } from '../core/io/io.js'
 import { type Aws, type AwsScope, scopeKey } from './aws.js'
+import { loadCloudHsmSdk } from './cloudhsm-sdk.js'
 import { AwsConnections } from './connections.js'
 import { awsError, timeoutSignal } from './errors.js'
 import { ListingCache } from './listing-cache.js'
@@ -55,7 +56,7 @@ class SdkAws implements Aws {
   }
 
   async cloudHsm(scope: AwsScope, { retries } = { retries: true }) {
-    const { CloudHSMV2Client } = await import('@aws-sdk/client-cloudhsm-v2')
+    const { CloudHSMV2Client } = await loadCloudHsmSdk()
     const client = new CloudHSMV2Client({
       ...(await this.#clientOptions('cloudhsm_v2', scope)),
       ...(!retries && { maxAttempts: 1 }),

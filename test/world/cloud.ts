@@ -1,6 +1,6 @@
-import { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import type { Aws } from '../../src/aws/aws.js'
+import { loadCloudHsmSdk } from '../../src/aws/cloudhsm-sdk.js'
 import { ListingCache } from '../../src/aws/listing-cache.js'
 import type { RegionName } from '../../src/core/ids.js'
 import { AwsError } from '../../src/simulator/aws/call.js'
@@ -13,6 +13,9 @@ import type { Call } from './calls.js'
 import type { Hsms, PlacedHsm } from './hsms.js'
 import type { Process } from './process.js'
 import type { VirtualTime } from './virtual-time.js'
+
+// Virtual time would run on while a command loads the SDK, so it's loaded before any world exists.
+const { CloudHSMV2Client } = await loadCloudHsmSdk()
 
 const ACCOUNT = '111122223333'
 
