@@ -11,7 +11,7 @@ import {
   WARM,
 } from '../../family/keys/key-steps.js'
 import { EU, KEY_MEMORY, type Layout, US, USER } from '../../world/layout.js'
-import type { World } from '../../world/world.js'
+import { rotatedWorld, type World } from '../../world/world.js'
 
 /** Returns a world whose standby has lost the user and its keys, after the failover that creates it. */
 async function withCreatedUser(layout?: Layout): Promise<World> {
@@ -45,8 +45,15 @@ test('the failback gives a new user its keys, although it has made one since', a
 })
 
 test('a user that never had a key blocks no failover, although another was created', async () => {
-  const world = await withCreatedUser({ users: [USER, 'other'] })
+  const world = await rotatedWorld({ clusters: WARM, users: [USER, 'other'] })
+  world.hsms.deleteUser(USER, EU)
+  expect((await runFailover(world)).outcome).toBe('partial')
   world.hsms.makeKey(EU, 'imported')
+  expect((await runFailover(world)).outcome).toBe('done')
+})
+
+test('a created user that was remembered without keys blocks no later failover', async () => {
+  const world = await withCreatedUser({ keys: [] })
   expect((await runFailover(world)).outcome).toBe('done')
 })
 
