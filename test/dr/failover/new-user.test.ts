@@ -9,6 +9,7 @@ import {
   runFailback,
   runFailover,
   WARM,
+  warningsOf,
 } from '../../family/keys/key-steps.js'
 import { EU, KEY_MEMORY, type Layout, US, USER } from '../../world/layout.js'
 import { rotatedWorld, type World } from '../../world/world.js'
@@ -71,4 +72,11 @@ test('a failover to a healthy standby reads the memory, and lists no keys', asyn
   expect((await runFailover(world)).outcome).toBe('done')
   expect(world.calls.matching({ label: KEY_MEMORY })).toMatchObject([{ name: 'GetSecretValue' }])
   expect(world.calls.matching({ name: 'listKeys' })).toEqual([])
+})
+
+test("that failover doesn't warn if a policy denies the memory", async () => {
+  const world = await checkedWorld({ clusters: WARM })
+  world.calls.at({ label: KEY_MEMORY }, 'deny', 'always')
+  expect((await runFailover(world)).outcome).toBe('done')
+  expect(warningsOf(world)).toEqual([])
 })
