@@ -77,6 +77,8 @@ function adviceForUnknownPassword(inputs: AdviceInputs, failover: FailoverFacts)
       return adviseRepair(inputs)
   }
   if (!failover.lacksPassword) return null
+  // An emptied state lacks the password, but a repair finds it in a secret or in another state.
+  if (unknownUser === undefined && inputs.refusing.length === 0) return adviseRepair(inputs)
   return adviseTypingCurrent(inputs, unknownUser ?? settings.users[0], 'password-unknown')
 }
 
