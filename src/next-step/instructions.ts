@@ -23,6 +23,8 @@ const SENTENCES = {
   'password-unknown': 'Type the password that your applications use:',
   'if-password-changed': 'If you have changed the password on purpose, type it:',
   'if-password-known': 'If you know the password, type it:',
+  'if-password-replaced':
+    'If nobody has changed the password, an HSM may be out of sync: see "A password was changed by hand" in docs/troubleshooting.md. Otherwise type it, if you know it:',
   'if-typed-correctly':
     "If you're sure of this password, type it as the new one, and leave the prompt for the current one empty:",
   'if-previous-known': 'If you know the previous password, type it as the new one:',
