@@ -176,7 +176,7 @@ export function describeUnknownRestores(
     .filter((value) => value !== RESTORE_ALL)
     .map(
       (value) =>
-        `--restore "${sanitizeUntrusted(value)}" names no key of the compared clusters. Look for a typo, or recover the key from a backup that has it.`,
+        `--restore "${sanitizeUntrusted(value)}" names no key of the compared clusters. Look for a typo, and for a Region that you have left out. Otherwise recover the key from a backup that has it.`,
     )
 }
 
