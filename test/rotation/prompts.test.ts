@@ -139,7 +139,8 @@ test.each([
 
 test("an admin's typo doesn't cost a user another failed login", async () => {
   const world = await rotatedWorld({ clusters: [{ region: US, hsms: 1 }] })
-  world.hsms.setPassword(USER, TYPO)
+  // A new HSM explains the refusal, so the repair goes on.
+  world.hsms.setPassword(USER, TYPO, world.hsms.add(A).hsmId)
   world.typed.push(TYPO, ADMIN_PASSWORD)
   expect((await changeAtPrompt(world, 'repair', { retry: true })).outcome).toBe('done')
   expect(world.calls.matching({ user: USER, outcome: 'login-refused' })).toHaveLength(1)

@@ -14,7 +14,6 @@ import {
   AP,
   B,
   EU,
-  FIRST_HSM,
   FIRST_PASSWORD,
   type Layout,
   STATE,
@@ -224,7 +223,7 @@ test('a secret that is overwritten during a repair is written again only after t
   const world = await rotatedWorld({ clusters: [{ region: US, hsms: 2 }] })
   const secret = world.secretOf()
   const [published] = world.published(US)
-  world.hsms.setPassword(USER, FIRST_PASSWORD, FIRST_HSM)
+  world.hsms.setPassword(USER, FIRST_PASSWORD, world.hsms.add(A).hsmId)
   world.calls.at({ name: 'setPassword' }, () => world.cloud.write(US, secret, OUTDATED_SECRET))
   let wasOwed: boolean | undefined
   world.calls.at(
