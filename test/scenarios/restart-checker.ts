@@ -192,7 +192,10 @@ export class RestartChecker {
         [call.name, call.region, call.clusterId, call.secret].join(),
       ).values(),
     ].flatMap((alike) => alike.at(-1) ?? [])
-    const isUnlisted = lastOfEachKind.some((call) => !isHook(call) && hasFailed(call))
+    // An HSM that joins meanwhile fails no call, but its cluster no longer matches AWS's list.
+    const isUnlisted =
+      lastOfEachKind.some((call) => !isHook(call) && hasFailed(call)) ||
+      (claims?.error?.code === 'CLUSTER_UNUSABLE' && Boolean(unsyncedKeys?.length))
     const regions = this.world.settings.regions.filter((name) => !run.skip.includes(name))
     const lacksLease = regions.some((name) => this.#wasTakenOver({ run, region: name }))
     const lacksPassword =
