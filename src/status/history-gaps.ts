@@ -2,9 +2,10 @@
 
 import { isoTime } from '../core/io/clock.js'
 import { formatDay } from '../core/text/format.js'
+import type { JournalsRead } from '../family/regions/read-journals.js'
 import type { RegionState } from '../family/state/document.js'
 import { DAY_MS, journalOfStates, mergeJournals } from '../family/state/journal.js'
-import type { JournalsRead, RunEntry } from './run-entries.js'
+import type { RunEntry } from './run-entries.js'
 
 /** A time during which runs may be missing. Times are UTC, ISO 8601. */
 export interface HistoryGap {

@@ -2,9 +2,10 @@
 
 import { withinMs } from '../core/io/clock.js'
 import type { FamilyContext } from '../family/context/family.js'
+import { readJournals } from '../family/regions/read-journals.js'
 import type { Status } from '../family/regions/status.js'
 import { isMajorRun } from '../family/state/journal.js'
-import { listRuns, type RunEntry, readJournals } from './run-entries.js'
+import { listRuns, type RunEntry } from './run-entries.js'
 
 /** How long `status` waits for the journals, without which it only says less. */
 const JOURNAL_WAIT_MS = 2_000
