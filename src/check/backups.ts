@@ -9,6 +9,9 @@ import type { RegionHealth } from './region-health.js'
  */
 const OLD_BACKUP_AGE_MS = 90 * 24 * 60 * 60 * 1000
 
+/** The remedy for a cold Region whose backup is out of date. */
+export const UPDATE_COLD_REMEDY = 'See "Keep a cold Region up to date" in docs/drills.md.'
+
 /**
  * Finds the newest backup of each cluster in a Region. If the cluster is cold (has no HSMs), or the
  * Region has no cluster, a missing or old backup also adds a finding.
@@ -52,7 +55,7 @@ async function findRestorePoint(
     findings.note(
       'OLD_BACKUP',
       `${where} would lack the keys that were made since ${formatDay(backup.createdAt)}`,
-      'See "Keep a cold Region up to date" in docs/drills.md.',
+      UPDATE_COLD_REMEDY,
     )
   }
   return point

@@ -14,6 +14,7 @@ import type { CheckReport } from './check.js'
 import {
   checkedRegionsTable,
   LOGIN_CELLS,
+  outdatedRegions,
   READINESS,
   renderProblems,
   verdictOnChecks,
@@ -37,7 +38,14 @@ const TERMS = new Facts(
     'Cold',
     'A standby without HSMs. It would start from its last backup, and lack all newer keys. Its recovery point (RPO) may be older than that backup, because a drill makes a new backup even if no key was copied there.',
   ],
-  ['Keys', 'How many keys the users had. A key pair counts as two.'],
+  [
+    'Out of date',
+    'A cold standby lacked a key, had a deleted one, or has missed a password that a failover would not set.',
+  ],
+  [
+    'Keys',
+    'How many keys the users had. A key pair counts as two. For a cold standby, this is from its last listing.',
+  ],
 )
 
 /** Renders a check as one HTML file. */
@@ -84,14 +92,16 @@ export function renderCheckPage(
 }
 
 /** Returns a row for each of a family's standbys, which are all Regions but the source's. */
-function standbyRows({ family, state, regions }: FamilyCheck, checkedAt: string): Row[] {
+function standbyRows(check: FamilyCheck, checkedAt: string): Row[] {
+  const { family, state, regions } = check
+  const outdated = outdatedRegions([check])
   const [source, ...standbys] = regions
   const { tone, text } = READINESS[state]
   const familyCells = [paint('heading', family), paint(tone, text), source?.region ?? '-']
   if (standbys.length === 0) return [[...familyCells, source ? 'none' : '-']]
   return standbys.map(({ region, condition, backupAt }, index) => [
     ...familyCells.map((cell) => (index === 0 ? cell : '')),
-    region,
+    outdated.includes(region) ? paint('warning', `${region} (out of date)`) : region,
     condition === 'cold' ? 'cold' : LOGIN_CELLS[condition],
     backupAt
       ? `${formatDuration(Date.parse(checkedAt) - Date.parse(backupAt))} old, from ${formatDay(backupAt)}`
