@@ -6,6 +6,7 @@ import { stepText } from '../assertions/screens.js'
 import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../world/calls.js'
 import { ADMIN_SECRET, ADMIN_STATE, KEY_MEMORY, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
+import { playColdNotes } from './cold-notes.js'
 import { MAX_CREATE_LAG_MS } from './cold-start-checker.js'
 import { type CommandLine, LISTING_COMMANDS, type StartedCommand } from './commands.js'
 import { playDeletion } from './deletions.js'
@@ -115,7 +116,7 @@ export interface PlayedScenario {
   readonly usedExceptions: readonly string[]
   /** The edits of lockstep.yaml that it has made. */
   readonly edits: readonly SettingsEdit[]
-  /** What has become of its deleted keys. */
+  /** What has become of its deleted keys, and of its cold cluster's note. */
   readonly keyEvents: readonly string[]
   /** For each run that has changed something, whether the history lists it, or why not. */
   readonly historyEvents: readonly string[]
@@ -157,12 +158,13 @@ async function playWithRecovery(
   const runs = checker.violation === null ? await scenario.history.compare(scenario.runs) : []
   const leak = findLeak(world, runs)
   if (leak !== null) checker.fail(7, leak)
+  const coldEvents = recovery === 'advice' ? await playColdNotes(scenario, seed) : []
   return {
     violation: checker.violation,
     lines: log.lines,
     usedExceptions: checker.restarts.usedExceptions,
     edits: editor.made,
-    keyEvents: checker.deletions.events,
+    keyEvents: [...checker.deletions.events, ...coldEvents],
     historyEvents: scenario.history.events,
   }
 }

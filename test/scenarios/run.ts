@@ -47,7 +47,7 @@ while (played < scenarios && !(values.bail && failed.length > 0)) {
 }
 
 console.log(`Regions that a run has left stopped, by exception: ${formatCounts(exceptions)}`)
-console.log(`Deleted keys: ${formatCounts(keyCounts)}`)
+console.log(`Deleted keys and cold clusters: ${formatCounts(keyCounts)}`)
 console.log(`Runs that have changed something: ${formatCounts(runCounts)}`)
 console.log(`Scenarios that have edited the settings: ${edited}`)
 console.log(`${played - failed.length} of ${played} scenarios have kept the promises.`)

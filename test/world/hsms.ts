@@ -36,6 +36,8 @@ export class Hsms implements CloudHsmState {
   readonly clusterStates = new Map<string, string>()
   readonly #factory: HsmFactory
   #created = 0
+  /** The HSM that each cluster had last before `goCold`, which stands for its backup. */
+  readonly #backedUp = new Map<string, SimulatedHsm>()
 
   constructor(readonly fleet: Fleet) {
     this.#factory = new HsmFactory(fleet, '')
@@ -156,12 +158,17 @@ export class Hsms implements CloudHsmState {
     for (const hsm of this.in(place)) hsm.isReachable = isReachable
   }
 
-  /** Adds a copy of a cluster's first HSM. A cold cluster starts with its original users. */
+  /** Adds a copy of a cluster's first HSM. A cold cluster starts as `goCold` has left it, or else as it began. */
   add(clusterId: string, state = 'ACTIVE'): PlacedHsm {
     const cluster = this.fleet.clusters.find((listed) => listed.clusterId === clusterId)
     if (cluster === undefined) throw new Error(`the world has no ${clusterId}`)
     const [sibling] = this.in(clusterId)
     const added = this.#create(cluster, { ...cluster, hsmId: '', eniIp: null, state })
+    const backup = sibling ? undefined : this.#backedUp.get(clusterId)
+    if (backup) {
+      added.hsm.replaceUsers(backup.users)
+      added.hsm.keys = new Map(backup.keys)
+    }
     if (sibling === undefined) return added
     if (this.fleet.switches.addedHsmUsers === 'sibling') added.hsm.replaceUsers(sibling.hsm.users)
     // AWS synchronizes the keys of a cluster, whichever users the new HSM has.
@@ -179,6 +186,21 @@ export class Hsms implements CloudHsmState {
       return { ...placed, hsm }
     })
     for (const [clusterId, state] of other.clusterStates) this.clusterStates.set(clusterId, state)
+  }
+
+  /**
+   * Deletes a cluster's HSMs, for which AWS makes a backup.
+   * @param now milliseconds since 1970
+   */
+  goCold(clusterId: string, now: number): void {
+    const [first] = this.in(clusterId)
+    const template = this.allBackups.find(({ region }) => region === first?.region)
+    if (!first || !template) throw new Error(`${clusterId} isn't a started clone`)
+    this.#backedUp.set(clusterId, first.hsm)
+    const backupId = `backup-${String(this.allBackups.length).padStart(11, 'z')}`
+    const backup = { ...template, backupId, clusterId, createdAt: now / 1000, copy: null }
+    this.allBackups = [...this.allBackups, backup]
+    this.remove(clusterId)
   }
 
   /** Deletes a place's HSMs. */

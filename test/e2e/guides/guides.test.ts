@@ -240,8 +240,10 @@ async function replaceLeakedAdminPassword(team: Team): Promise<void> {
 }
 
 async function updateColdCluster(team: Team): Promise<void> {
+  expect(await team.run('check')).toMatch(/has missed.*INC-1234.*HR-55/s)
   await team.follow('Cold clusters', { blocks: [0, 1, 2, 3], passwords: ALICE_ANSWERS })
   await stopColdCluster(team)
+  expect(await team.run('check')).not.toContain('out of date')
   await team.fleet.fault('added', '--cluster', coldClusterId)
   expect(await findAcceptingHsms(team, 'CO:admin', FIRST_PASSWORDS.admin)).toEqual([])
   expect(await findAcceptingHsms(team, 'CU:app_crypto', FIRST_PASSWORDS.app)).toEqual([])
