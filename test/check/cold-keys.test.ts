@@ -76,18 +76,20 @@ describe('a cold cluster', () => {
   })
 
   test("isn't said to lack a key without a check value, whose copy has another reference", async () => {
-    const world = await drilledWorld({ switches: { cliCopyKeepsReference: false } })
-    world.hsms.makeKey(US, 'hmac')
-    for (const { hsm } of world.hsms.in(US))
-      for (const [reference, key] of hsm.keys)
-        if (key.attributes['label'] === 'hmac')
-          hsm.keys.set(reference, {
-            ...key,
-            attributes: { ...key.attributes, 'check-value': '' },
-          })
+    const world = await drilledWorld()
+    function makeHmacKey(region: string, seed: string): void {
+      world.hsms.makeKey(region, 'hmac', { seed })
+      for (const { hsm } of world.hsms.in(region))
+        for (const [reference, key] of hsm.keys) {
+          const attributes = { ...key.attributes, 'check-value': '' }
+          if (key.attributes['label'] === 'hmac') hsm.keys.set(reference, { ...key, attributes })
+        }
+    }
+    makeHmacKey(US, 'original')
     expect(await coldNotes(world)).toEqual([expect.stringContaining('"hmac"')])
-    await drill(world)
-    expect(world.hsms.labelsIn(EU)).toContain('hmac')
+    world.hsms.add(B)
+    makeHmacKey(EU, 'copy')
+    expect(await check(world)).toEqual([])
     await goCold(world)
     expect(await coldNotes(world)).toEqual([])
   })

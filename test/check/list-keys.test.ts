@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
-import { type FamilyKeys, listKeys } from '../../src/check/list-keys.js'
+import { type FamilyKeys, listKeysOfFamilies } from '../../src/check/list-keys.js'
 import { drawLines } from '../../src/cli/render/lines.js'
 import { renderKeyList } from '../../src/cli/views/key-list.js'
 import { LockstepError } from '../../src/core/errors/errors.js'
@@ -140,7 +140,7 @@ describe('a family whose keys lockstep can never list', () => {
         if (name === 'typo') throw new LockstepError('USAGE', 'there is no such family')
         return name === 'ops' ? openFamily(ops, family.io) : family
       })
-      return listKeys(families)
+      return listKeysOfFamilies(families)
     })
     expect(reports.map(({ findings }) => readinessOf(findings))).toEqual([
       'ready',
@@ -184,7 +184,9 @@ describe('a label', () => {
 })
 
 async function list(world: World, skip?: Skip): Promise<FamilyKeys> {
-  const [report] = await world.run(async (family) => listKeys(await asFamilies(family, skip)))
+  const [report] = await world.run(async (family) =>
+    listKeysOfFamilies(await asFamilies(family, skip)),
+  )
   return report as FamilyKeys
 }
 

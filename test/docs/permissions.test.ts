@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import { listKeys } from '../../src/check/list-keys.js'
+import { listKeysOfFamilies } from '../../src/check/list-keys.js'
 import { diagnoseSecrets } from '../../src/doctor/secrets.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import { requireOwnStates } from '../../src/init/check-new-family.js'
@@ -49,7 +49,7 @@ const COMMANDS: Record<string, (family: FamilyContext, world: World) => Promise<
   status: (family) => readStatus(family),
   doctor: (family) => diagnoseSecrets(family, US),
   check: (family) => checkFamily(family),
-  'keys list': async (family) => listKeys(await asFamilies(family)),
+  'keys list': async (family) => listKeysOfFamilies(await asFamilies(family)),
   'keys sync': async (family) =>
     syncKeys(await asFamilies(family), { from: [], to: [], dryRun: false, confirm }),
   'users list': async (family) => listUsers(await openClones(family)),

@@ -28,7 +28,7 @@ test.each([
   ['rotate payments rollback', 'rotate --help'],
   ['rotate undo', 'rotate rollback'],
   ['dr undo', 'dr --help'],
-  ['keys list', 'keys --help'],
+  ['keys purge', 'keys --help'],
   ['rotate status', 'status'],
   ['rotate resum', 'rotate resume'],
   ['rollback payments', 'rotate rollback payments'],
