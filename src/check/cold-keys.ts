@@ -57,7 +57,7 @@ export function checkColdKeys(
       health.findings.note(
         'COLD_BEHIND',
         `${where} had ${pluralize(deletedCount, 'deleted key')} when it was last listed`,
-        'Its backup may have their last copies. If they were retired on purpose, see "Retire a key" in docs/keys.md.',
+        'Unless they were only renamed, its backup may have their last copies. If they were retired on purpose, see "Retire a key" in docs/keys.md.',
       )
   }
   return counts

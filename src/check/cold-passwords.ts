@@ -36,14 +36,15 @@ export async function checkColdPasswords(
     const member = family.settings.members.find((m) => m.clusterId === point.cluster?.clusterId)
     return health && (!member || member.role === 'cold') ? { ...point, health, member } : []
   })
-  // A Region without a cluster learns of a `users` command only with the family's next change.
-  const running = checked.filter(({ hsmCount, region }) => hsmCount !== 0 && region !== null)
+  const readable = checked.filter(({ region }) => region !== null)
+  const running = readable.filter(({ hsmCount }) => hsmCount !== 0)
   if (standbys.length === 0 || running.length === 0) return
+  // A cold Region's journal may lack a run, but may also be the only one with a repeat that had `--to`.
   const { runs, errors } = await readJournals(
     family,
-    running.map(({ name }) => name),
+    readable.map(({ name }) => name),
   )
-  const [error] = errors.size === running.length ? errors.values() : []
+  const [error] = running.every(({ name }) => errors.has(name)) ? errors.values() : []
   const users = checked.flatMap(({ listings }) => listings).flatMap((listing) => listing.users)
 
   async function check(standby: Standby): Promise<void> {

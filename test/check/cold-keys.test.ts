@@ -11,6 +11,7 @@ import {
   COLD,
   check,
   checkedWorld,
+  KEYS,
   runFailback,
   runFailover,
   sync,
@@ -58,6 +59,17 @@ describe('a cold cluster', () => {
       await goCold(world)
       expect(await coldNotes(world)).toEqual([])
     }
+  })
+
+  test('has no note once a renamed key is renamed there too', async () => {
+    const world = await drilledWorld({ keys: KEYS.slice(1) })
+    world.hsms.setAttributes({ label: 'renamed' }, US)
+    expect(await coldNotes(world)).toHaveLength(2)
+    await drill(world)
+    world.hsms.setAttributes({ label: 'renamed' }, EU)
+    expect(await check(world)).toEqual([])
+    await goCold(world)
+    expect(await coldNotes(world)).toEqual([])
   })
 
   test("isn't blamed for a key that someone has deleted on a running standby", async () => {
@@ -210,6 +222,31 @@ describe('a check of a started cold cluster', () => {
     expect(warningsOf(world)).toEqual([])
   })
 
+  test('leaves the urgent writes to a sync while only that cluster gets keys, so that a deleted one stays deleted', async () => {
+    const world = await startedWorld()
+    for (const label of 'abcdef') {
+      world.hsms.makeKey(EU, label)
+      await check(world)
+      expect(warningsOf(world)).toEqual([])
+    }
+    world.hsms.makeKey(EU, 'late')
+    await sync(world)
+    world.hsms.deleteKey('late', EU)
+    await sync(world)
+    expect(world.hsms.labelsIn(EU)).not.toContain('late')
+  })
+
+  test('may use them for a key that the source has deleted earlier', async () => {
+    const world = await startedWorld()
+    world.hsms.deleteKey('leaked', US)
+    await check(world)
+    for (const label of 'abc') await checkNewKey(world, label)
+    world.hsms.deleteKey('leaked', EU)
+    await check(world)
+    await goCold(world)
+    expect(await coldNotes(world)).toEqual([])
+  })
+
   test('leaves the urgent writes to the failback during an outage', async () => {
     const world = await startedWorld()
     await runFailover(world)
@@ -228,6 +265,20 @@ describe('a failover that starts a cold cluster', () => {
     expect(result.outcome).toBe('done')
     expect(result.regions.map(verdictOnRemaining)).toEqual([{ tone: 'ok', text: `${EU} works` }])
     expectScreen('failover-deleted-keys.txt', renderResults([result], failoverView()))
+  })
+
+  test('names those of five checks in a row, which leave a write for its own listing', async () => {
+    const labels = [...'abcdef']
+    const keys = [...labels, 'signing'].map((label) => ({ label, owner: USER }))
+    const world = await drilledWorld({ keys })
+    for (const label of labels) {
+      world.hsms.deleteKey(label, US)
+      await check(world)
+    }
+    world.calls.all.length = 0
+    const { findings } = await runFailover(world, { start: [EU] })
+    expect(findings.map(({ message }) => message.headline).join()).toContain('still has 5 keys')
+    expect(world.calls.matching({ name: 'PutSecretValue', label: KEY_MEMORY })).toHaveLength(1)
   })
 
   test('learns of them from a running standby, if the cluster was never listed', async () => {

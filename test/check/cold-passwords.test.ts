@@ -245,6 +245,16 @@ describe('the journal', () => {
     expect(await missed(world)).toEqual(['HR-55'])
   })
 
+  test('of the cold Region counts if only that has the repeat', async () => {
+    const world = await newWorld()
+    await runSetPassword(world)
+    world.hsms.add(B)
+    world.calls.at({ name: 'PutSecretValue', label: JOURNAL, region: US }, 'deny', 'always')
+    await runSetPassword(world, { to: [EU] })
+    await goCold(world)
+    expect(await missed(world)).toEqual([])
+  })
+
   test("isn't read without a cold Region", async () => {
     const world = await checkedWorld()
     expect(world.calls.matching({ label: JOURNAL })).toEqual([])

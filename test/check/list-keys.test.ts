@@ -14,7 +14,7 @@ import { COLD, check, checkedWorld, KEYS, runFailover, WARM } from '../family/ke
 import { skipping } from '../harness/skip.js'
 import { ADMIN, ADMIN_SECRET, AP, EU, INACTIVE, KEY_MEMORY, US, USER } from '../world/layout.js'
 import { asFamilies } from '../world/recovery.js'
-import { rotatedWorld, type World } from '../world/world.js'
+import { rotatedWorld, World } from '../world/world.js'
 import { drill, drilledWorld, goCold } from './cold-steps.js'
 
 const SHARED_KEYS = KEYS.map((key) => ({ ...key, sharedWith: [INACTIVE] }))
@@ -102,6 +102,14 @@ describe('an incomplete list', () => {
     expect(textOf(screenOf(report))).toMatch(new RegExp(`may be incomplete.*${INACTIVE}`, 's'))
   })
 
+  test('names the inactive user whose password lockstep has yet to set, which is no failure', async () => {
+    const report = await list(new World({ clusters: WARM, alternate: true, keys: SHARED_KEYS }))
+    expect(report.next).toBeNull()
+    expect(textOf(screenOf(report))).toMatch(
+      new RegExp(`may be incomplete.*keys of ${INACTIVE}`, 's'),
+    )
+  })
+
   test("says why a cluster wasn't listed", async () => {
     const world = await checkedWorld({ clusters: WARM })
     world.hsms.setReachable(EU, false)
@@ -118,7 +126,7 @@ describe('an incomplete list', () => {
     if (how === 'lost') await runFailover(world)
     const report = await list(world, how === 'skipped' ? skipping(US) : undefined)
     expect(report.next).toBeNull()
-    expect(textOf(screenOf(report))).toMatch(/^\? .*didn't list the others/)
+    expect(textOf(screenOf(report))).toMatch(/^\? .*may be incomplete.*\n! .*us-east-1/s)
   })
 })
 

@@ -34,7 +34,7 @@ export async function noteDeletedKeys(checked: readonly RegionHealth[]): Promise
     const message = new Message(
       `${formatCluster(cluster)} still has ${pluralize(deleted.length, 'key')} that someone has deleted in ${formatList([...regions])}`,
       keysDetail(deleted),
-      'Applications can use them there. They may be the last copies.',
+      'Applications can use them there. Unless they were only renamed, they may be the last copies.',
     )
     findings.note('COLD_BEHIND', message)
   }
