@@ -17,7 +17,7 @@ import {
   sync,
   warningsOf,
 } from '../family/keys/key-steps.js'
-import { A, AP, B, C, EU, KEY_MEMORY, US, USER } from '../world/layout.js'
+import { A, AP, B, C, EU, KEY_MEMORY, type Layout, US, USER } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import { coldNotes, drill, drilledWorld, fullCheck, goCold, HOUR_MS } from './cold-steps.js'
 
@@ -196,17 +196,22 @@ describe('a check of a started cold cluster', () => {
     return warningsOf(world)
   }
 
-  async function startedWorld(): Promise<World> {
-    const world = await drilledWorld()
+  async function startedWorld(layout?: Layout): Promise<World> {
+    const world = await drilledWorld(layout)
     await drill(world)
     await world.time.pass(24 * HOUR_MS)
+    world.calls.all.length = 0
     return world
   }
 
-  test('may use all six writes, and then says to check again before going cold', async () => {
+  function countWrites({ calls }: World): number {
+    return calls.matching({ name: 'PutSecretValue', label: KEY_MEMORY, region: EU }).length
+  }
+
+  test('may use five of the six writes, and then says to check again before going cold', async () => {
     const world = await startedWorld()
-    for (const label of 'abcdef') expect(await checkNewKey(world, label)).toEqual([])
-    expect(await checkNewKey(world, 'g')).toEqual([expect.stringContaining('before you go cold')])
+    for (const label of 'abcde') expect(await checkNewKey(world, label)).toEqual([])
+    expect(await checkNewKey(world, 'f')).toEqual([expect.stringContaining('before you go cold')])
     await world.time.pass(HOUR_MS)
     await check(world)
     expect(warningsOf(world)).toEqual([])
@@ -216,19 +221,25 @@ describe('a check of a started cold cluster', () => {
 
   test("doesn't warn if the write that it lacks has nothing new about that cluster's keys", async () => {
     const world = await startedWorld()
-    for (const label of 'abcdef') await checkNewKey(world, label)
+    for (const label of 'abcde') await checkNewKey(world, label)
     world.hsms.deleteKey('a', US)
     await check(world)
     expect(warningsOf(world)).toEqual([])
   })
 
-  test('leaves the urgent writes to a sync while only that cluster gets keys, so that a deleted one stays deleted', async () => {
+  test("uses only the routine writes for keys that the source never had, and doesn't warn of those", async () => {
     const world = await startedWorld()
     for (const label of 'abcdef') {
       world.hsms.makeKey(EU, label)
       await check(world)
       expect(warningsOf(world)).toEqual([])
     }
+    expect(countWrites(world)).toBe(3)
+  })
+
+  test('leaves a sync the write with which a deleted key stays deleted', async () => {
+    const world = await startedWorld()
+    for (const label of 'abcdef') await checkNewKey(world, label)
     world.hsms.makeKey(EU, 'late')
     await sync(world)
     world.hsms.deleteKey('late', EU)
@@ -236,7 +247,7 @@ describe('a check of a started cold cluster', () => {
     expect(world.hsms.labelsIn(EU)).not.toContain('late')
   })
 
-  test('may use them for a key that the source has deleted earlier', async () => {
+  test('may use more than the routine writes for a key that the source has deleted earlier', async () => {
     const world = await startedWorld()
     world.hsms.deleteKey('leaked', US)
     await check(world)
@@ -247,13 +258,21 @@ describe('a check of a started cold cluster', () => {
     expect(await coldNotes(world)).toEqual([])
   })
 
-  test('leaves the urgent writes to the failback during an outage', async () => {
-    const world = await startedWorld()
-    await runFailover(world)
+  test('uses only the routine writes during an outage, even for keys that the source has had', async () => {
+    const labels = [...'abcdef']
+    const world = await startedWorld({
+      keys: [...labels, 'signing'].map((label) => ({ label, owner: USER })),
+      clusters: WITH_RUNNING,
+    })
+    await runFailover(world, { lost: [AP] })
+    await world.time.pass(24 * HOUR_MS)
     world.calls.all.length = 0
-    for (const label of 'abcdef') expect(await checkNewKey(world, label)).toEqual([])
-    const writes = world.calls.matching({ name: 'PutSecretValue', label: KEY_MEMORY, region: EU })
-    expect(writes).toHaveLength(3)
+    for (const label of labels) {
+      world.hsms.deleteKey(label, EU)
+      await check(world)
+      expect(warningsOf(world)).toEqual([])
+    }
+    expect(countWrites(world)).toBe(3)
   })
 })
 
@@ -267,7 +286,7 @@ describe('a failover that starts a cold cluster', () => {
     expectScreen('failover-deleted-keys.txt', renderResults([result], failoverView()))
   })
 
-  test('names those of five checks in a row, which leave a write for its own listing', async () => {
+  test('names those of four checks in a row, which leave it and its failback a write each', async () => {
     const labels = [...'abcdef']
     const keys = [...labels, 'signing'].map((label) => ({ label, owner: USER }))
     const world = await drilledWorld({ keys })
@@ -275,10 +294,14 @@ describe('a failover that starts a cold cluster', () => {
       world.hsms.deleteKey(label, US)
       await check(world)
     }
-    world.calls.all.length = 0
     const { findings } = await runFailover(world, { start: [EU] })
-    expect(findings.map(({ message }) => message.headline).join()).toContain('still has 5 keys')
-    expect(world.calls.matching({ name: 'PutSecretValue', label: KEY_MEMORY })).toHaveLength(1)
+    expect(findings.map(({ message }) => message.headline).join()).toContain('still has 4 keys')
+    world.hsms.makeKey(EU, 'late')
+    await runFailback(world)
+    world.hsms.deleteKey('late', EU)
+    await sync(world)
+    expect(world.hsms.labelsIn(US)).toContain('late')
+    expect(world.hsms.labelsIn(EU)).not.toContain('late')
   })
 
   test('learns of them from a running standby, if the cluster was never listed', async () => {
