@@ -215,7 +215,7 @@ test("the check's page lists only a cold Region's logins and keys as not checked
   expect((await drill.run('check payments --admin-login --out dr.html')).exitCode).toBe(0)
   const text = pageText(await drill.read())
   expect(text.match(/Not checked: logins.*/g)).toEqual([
-    `Not checked: logins and keys in ${AP}, which is cold`,
+    `Not checked: logins and present keys in ${AP}, which is cold`,
   ])
   expect(text).toContain('(RPO) may be older')
 })
