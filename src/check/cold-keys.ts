@@ -8,6 +8,7 @@ import { sameName } from '../core/model/hsm-user.js'
 import { pluralize } from '../core/text/format.js'
 import { keysDetail } from '../family/keys/key-findings.js'
 import type { RememberedKeys } from '../family/keys/remember-keys.js'
+import { isListedAsCold } from '../family/settings/settings.js'
 import { keyHashOf, rememberedHashesOf } from '../family/state/key-memory.js'
 import type { TokenKey } from '../hsm/api/hsm-client.js'
 import { UPDATE_COLD_REMEDY } from './backups.js'
@@ -36,11 +37,12 @@ export function checkColdKeys(
   keys: readonly TokenKey[],
   remembered: RememberedKeys,
 ): ColdKeyCounts | null {
+  const hasOnlyBackups = health.clusters?.length === 0
+  const cold = health.clusters?.filter((cluster) => isColdStandby(health, cluster)) ?? []
+  if (cold.length === 0 && !hasOnlyBackups) return null
   // No drill would copy a key that someone has deleted.
   const needed = keys.filter((key) => !remembered.deleted.has(keyHashOf(key)))
-  if (health.clusters?.length === 0) return { present: 0, missing: 0, unknown: needed.length }
-  const cold = health.clusters?.filter((cluster) => isColdStandby(health, cluster)) ?? []
-  if (cold.length === 0) return null
+  if (hasOnlyBackups) return { present: 0, missing: 0, unknown: needed.length }
 
   const counts = { present: 0, missing: 0, unknown: 0 }
   for (const cluster of cold) {
@@ -65,8 +67,7 @@ export function checkColdKeys(
 
 /** Tells whether lockstep.yaml lists a cluster under `cold`, and it has no HSMs now. */
 export function isColdStandby({ family }: RegionHealth, { clusterId, hsms }: Cluster): boolean {
-  const member = family.settings.members.find((each) => each.clusterId === clusterId)
-  return member?.role === 'cold' && hsms.length === 0
+  return isListedAsCold(family.settings, clusterId) && hsms.length === 0
 }
 
 /**

@@ -4,8 +4,8 @@ import { type RegionHealth, regionWorks } from '../../check/region-health.js'
 import { groupBy } from '../../core/collections.js'
 import { Message } from '../../core/errors/errors.js'
 import { formatCluster } from '../../core/model/cluster.js'
-import { formatList, pluralize } from '../../core/text/format.js'
 import { firstClusterKeys } from '../../family/keys/compare-keys.js'
+import { describeDeletedKeys } from '../../family/keys/deleted-keys.js'
 import { keysDetail } from '../../family/keys/key-findings.js'
 import { findDeletions } from '../../family/keys/remember-keys.js'
 import { keyHashOf } from '../../family/state/key-memory.js'
@@ -32,7 +32,7 @@ export async function noteDeletedKeys(checked: readonly RegionHealth[]): Promise
     if (deleted.length === 0) continue
     const regions = new Set(deleted.flatMap((key) => deletions.get(keyHashOf(key)) ?? []))
     const message = new Message(
-      `${formatCluster(cluster)} still has ${pluralize(deleted.length, 'key')} that someone has deleted in ${formatList([...regions])}`,
+      describeDeletedKeys([formatCluster(cluster)], deleted.length, [...regions]),
       keysDetail(deleted),
       'Applications can use them there. Unless they were only renamed, they may be the last copies.',
     )
