@@ -30,6 +30,7 @@ export interface LiveTasks {
 /** Returns what is running, and what comes after it. One of several families has a single line. */
 export function liveTasksOf(progress: Progress): LiveTasks {
   const { prefix, isOneOfSeveral, plan, stage, isChangePending, isUndoing } = progress
+  if (progress.isAwaitingTurn) return { running: [], waiting: [`${prefix}Waiting for its turn`] }
   const running = runningTitles(progress)
   if (running.length === 0)
     return { running, waiting: isOneOfSeveral && plan && isChangePending ? [plan.family] : [] }

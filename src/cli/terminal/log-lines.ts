@@ -43,6 +43,8 @@ export function logLines(progress: Progress, event: RunEvent, verbose: boolean):
           .map((write) => describeTarget(progress, write)),
         describeFailedPhase(progress, event.isCanceled),
       ]
+    case 'turn-requested':
+      return ['Waiting for its turn']
     case 'wait-started':
       return [describeRunningWait({ ...event, since: Date.now() })]
     case 'key':

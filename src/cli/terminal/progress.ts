@@ -30,6 +30,8 @@ export class Progress {
   plan: PlanSummary | null = null
   /** Whether that plan's change is waiting or running. */
   isChangePending = false
+  /** Whether it waits for other families on its clusters, whatever phase it's in. */
+  isAwaitingTurn = false
   /** The title of work that isn't a change's phase, while it runs. */
   task: string | null = null
 
@@ -113,6 +115,10 @@ export class Progress {
         break
       case 'stage-ended':
         this.stage = null
+        break
+      case 'turn-requested':
+      case 'turn-started':
+        this.isAwaitingTurn = event.type === 'turn-requested'
         break
       case 'change-ended':
         this.stop()

@@ -158,6 +158,8 @@ export type RunEvent =
   | { readonly type: 'undo-started'; readonly code: ErrorCode; readonly message: Message }
   /** A stage has ended. This isn't reported for a stage that fails, unless the stage was undone. */
   | { readonly type: 'stage-ended'; readonly undone: boolean }
+  /** A family begins or ceases to wait until the others have left its clusters to it. */
+  | { readonly type: 'turn-requested' | 'turn-started' }
   /** The change has ended or paused, and has given up its leases. */
   | { readonly type: 'change-ended' }
   | ({ readonly type: 'phase-started' | 'phase-ended' } & PhaseScope)

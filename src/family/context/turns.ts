@@ -19,15 +19,18 @@ export async function runTakingTurns<Item extends { family: FamilyContext }>(
   work: (item: Item, waitForTurn: WaitForTurn) => Promise<void>,
 ): Promise<void> {
   const runs = items.map((item) => {
+    const { io } = item.family
     const asked = withResolver()
     const turn = withResolver()
     let hasTurn = items.length === 1
     const result = work(item, async () => {
       if (hasTurn) return false
+      io.report({ type: 'turn-requested' })
       asked.resolve()
       await turn.promise
       hasTurn = true
-      throwIfInterrupted(item.family.io.signal)
+      io.report({ type: 'turn-started' })
+      throwIfInterrupted(io.signal)
       return true
     })
     return { result, ended: Promise.allSettled([result]), asked, turn }

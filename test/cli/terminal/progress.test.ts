@@ -18,6 +18,15 @@ beforeEach(() => {
   Object.assign(process.env, { LC_ALL: 'C.UTF-8', FORCE_COLOR: '1', NO_COLOR: '' })
 })
 
+test('a family that waits for its turn has no spinner until that has come', () => {
+  const progress = new Progress('cards: ')
+  progress.apply({ type: 'phase-started', phase: 'prepare' })
+  progress.apply({ type: 'turn-requested' })
+  expect(liveTasksOf(progress)).toEqual({ running: [], waiting: ['cards: Waiting for its turn'] })
+  progress.apply({ type: 'turn-started' })
+  expect(liveTasksOf(progress).running).toHaveLength(1)
+})
+
 describe('what stays', () => {
   test("a stage's title is bold, and has no mark", () => {
     const lines = drawLines(permanentLines(new Progress(), firstStageOf(2)), NO_GLOBAL_FLAGS, {})
