@@ -9,7 +9,7 @@ import { stepsOfWorstFamily } from '../../src/next-step/several-families.js'
 import { readStatus } from '../../src/status/status-report.js'
 import { commandsIn, expectScreen, textOf } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
-import { AP, C, EU, FIRST_PASSWORD, US, USER } from '../world/layout.js'
+import { AP, B, C, EU, FIRST_PASSWORD, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
 import { rotatedWorld, type World } from '../world/world.js'
 
@@ -51,6 +51,11 @@ const SITUATIONS = {
     (world) => world.change('rotate', { pauseBefore: EU }),
     makeKeyInSource,
   ],
+  'with a key missing': [WARM, makeKeyInSource],
+  'with a key only in the standby': [WARM, checkKeys, (world) => world.hsms.makeKey(EU, 'new')],
+  'with a deleted key': [WARM, checkKeys, (world) => world.hsms.deleteKey('signing', US)],
+  'without keys': [WARM, (world) => world.hsms.deleteKey('signing')],
+  'with a new HSM': [WARM, (world) => world.hsms.add(B)],
   'with a half-started spare': [[...WARM, ...COLD], lose, failOver, addSpareHsm],
 } satisfies Record<string, Situation>
 
@@ -233,6 +238,50 @@ test.each<[Name, Name, string]>([
   expect(steps.map((step) => commandsIn(step)[0])).toEqual([`lockstep ${line}`])
 })
 
+describe('the syncs of a check', () => {
+  async function syncsOf(names: Name[], isSubset = false): Promise<string[]> {
+    const families = (await reportsOn(...names)).map(({ check }) => check)
+    const commands = commandsIn(renderCheck({ checkedAt: '', families }, false, isSubset))
+    return commands.flatMap((line) => /keys sync (.*)/.exec(line)?.[1] ?? []).sort()
+  }
+  const TWO: Name[] = ['with a key missing', 'with a key missing']
+  const BOTH = [`a --from ${US}`, `b --from ${US}`]
+
+  test.each<[Name, string[]]>([
+    ['healthy', [`--all --from ${US}`]],
+    ['without keys', [`--all --from ${US}`]],
+    ['overdue', BOTH],
+    ['with a key only in the standby', [...BOTH, `c --from ${EU}`]],
+    ['with a deleted key', [...BOTH, expect.stringMatching(/^c .*--restore/) as never]],
+    ['stopped by a hook', []],
+  ])('for two families, beside one that is %s', async (other, syncs) => {
+    expect(await syncsOf([...TWO, other])).toEqual(syncs)
+  })
+
+  test("don't get --all if the check has left families out", async () => {
+    expect(await syncsOf(TWO, true)).toEqual(BOTH)
+  })
+})
+
+test('status and check give the same step after AWS has added an HSM, and both name it', async () => {
+  const results = await reportsOn('with a new HSM', 'with a new HSM', 'healthy')
+  const families = results.map(({ check }) => check)
+  const screens = [
+    renderStatus(results.map(({ status }) => status)),
+    renderCheck({ checkedAt: '', families }),
+  ]
+  for (const screen of screens) {
+    expect(commandsIn(screen)).toEqual(['lockstep repair --all'])
+    expect(textOf(screen)).toMatch(/a, b: AWS added hsm-\w+ in eu-west-1/)
+  }
+  expect(families.map(({ state }) => state)).toEqual(['ready', 'ready', 'ready'])
+})
+
+test('status gives a healthy family one row, and any other a row for each Region', async () => {
+  const results = await reportsOn('healthy', 'behind', 'overdue')
+  expectScreen('status-several-families.txt', renderStatus(results.map(({ status }) => status)))
+})
+
 /** Returns the status and the check of a family for each situation. They're named a, b and so on. */
 async function reportsOn(...names: Name[]) {
   const results = []
@@ -267,6 +316,10 @@ function failOver(world: World) {
 
 function makeKeyInSource(world: World): void {
   world.hsms.makeKey(US, 'new')
+}
+
+function checkKeys(world: World) {
+  return world.run(checkFamily)
 }
 
 function refuse(world: World): void {

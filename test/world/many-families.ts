@@ -62,7 +62,8 @@ export function manyFamilies(clustersOf: Record<string, number[]>, layout: Layou
         ...options,
         ...shared,
       })
-      family.openClient = (listed) => worldFamily.openClient(listed)
+      for (const context of [family, family.adminContext])
+        if (context) context.openClient = (listed) => worldFamily.openClient(listed)
       return family
     }
     return Families.open(names, openOne, skip)
