@@ -77,6 +77,35 @@ test("a family that can't be read is the first row of the CSV, and ends the comm
   )
 })
 
+test('without a name, it shows all families, and --since takes a time as the screen prints it', async () => {
+  await using team = await openTeam()
+  await team.run('rotate:start --all --yes')
+  expect(await team.run('history')).toMatch(/^p1 +none +1 .*\np2 +none +1 /m)
+  for (const time of ['2027-03-04 05:06', '2027-03-04 05:06 UTC']) {
+    const { stdout } = await runOnFleet(team.host, 'history --json --since', time)
+    expect(JSON.parse(stdout).since).toBe('2027-03-04T05:06:00.000Z')
+  }
+})
+
+slowTest("rotate admin needs no name, and is in each family's history with its host", async () => {
+  const admins = { 'second-admin': 'admin2', 'admin-state': 'secretsmanager:batch' }
+  const family = (name: string) => ({ users: [name], state: `secretsmanager:${name}`, ...admins })
+  await using team = await openTeam({ p1: family('p1'), p2: family('p2') })
+  await team.run('rotate:start --all --yes')
+  await team.run('rotate:admin --yes')
+  for (const name of ['p1', 'p2']) {
+    const { runs }: HistoryReport = JSON.parse(await team.run(`history ${name} --json`))
+    expect(runs.filter(({ kind }) => kind === 'rotate-admin')).toMatchObject([{ host: hostname() }])
+  }
+})
+
+test('rotate admin needs a name if a family has another admin', async () => {
+  const p2 = { users: ['p2'], state: 'secretsmanager:p2', admin: 'alice' }
+  await using team = await openTeam({ p2 })
+  const { stderr } = await runOnFleet(team.host, 'rotate:admin --dry-run')
+  expect(stderr).toContain('several families')
+})
+
 test("a change without a family says that its reason isn't kept", async () => {
   await using team = await openTeam()
   const { stderr } = await runOnFleet(

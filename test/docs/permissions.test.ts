@@ -9,6 +9,7 @@ import { requireOwnStates } from '../../src/init/check-new-family.js'
 import { prepareSecrets } from '../../src/init/prepare-secrets.js'
 import { syncKeys } from '../../src/key-sync/sync-keys.js'
 import { getPassword } from '../../src/password-delivery/get-password.js'
+import { readHistory } from '../../src/status/history-report.js'
 import { readStatus } from '../../src/status/status-report.js'
 import { openClones } from '../../src/users/clones.js'
 import { listUsers } from '../../src/users/list-users.js'
@@ -47,6 +48,7 @@ const COMMANDS: Record<string, (family: FamilyContext, world: World) => Promise<
     requireOwnStates(family).then(() => prepareSecrets(family, { confirm, offer: () => false })),
   'password get': (family) => getPassword(family, {}),
   status: (family) => readStatus(family),
+  history: (family) => readHistory(family),
   doctor: (family) => diagnoseSecrets(family, US),
   check: (family) => checkFamily(family),
   'keys list': async (family) => listKeysOfFamilies(await asFamilies(family)),

@@ -75,9 +75,14 @@ export function formatDay(at: string): string {
   return at.slice(0, 10)
 }
 
+/** Formats a time as `2026-12-02 03:15`, for a column whose title says UTC. */
+export function formatTableTime(at: string): string {
+  return `${formatDay(at)} ${at.slice(11, 16)}`
+}
+
 /** Formats a time as `2026-12-02 03:15 UTC`. */
 export function formatMinute(at: string): string {
-  return `${formatDay(at)} ${at.slice(11, 16)} UTC`
+  return `${formatTableTime(at)} UTC`
 }
 
 /** Formats a time as `2026-12-02 03:15:00`. */
