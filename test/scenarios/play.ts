@@ -17,6 +17,7 @@ import { followNextSteps } from './next-steps.js'
 import { coldClustersIn, endFaults, recover } from './recovery.js'
 import { Scenario } from './scenario.js'
 import { EVERY_MS } from './schedule-checker.js'
+import { checkSummary, playYear } from './summary-checker.js'
 import type { Violation } from './violation.js'
 
 /**
@@ -120,6 +121,8 @@ export interface PlayedScenario {
   readonly keyEvents: readonly string[]
   /** For each run that has changed something, whether the history lists it, or why not. */
   readonly historyEvents: readonly string[]
+  /** The verdicts of the history's summary that were compared with the HSMs. */
+  readonly summaryEvents: readonly string[]
 }
 
 /** The two ways in which a person recovers from a scenario's trouble. */
@@ -131,7 +134,9 @@ const RECOVERIES = { repair: recover, advice: followNextSteps }
  */
 export async function playScenario(seed: number): Promise<PlayedScenario> {
   const first = await playWithRecovery(seed, 'repair')
-  return first.violation === null ? playWithRecovery(seed, 'advice') : first
+  if (first.violation !== null) return first
+  const second = await playWithRecovery(seed, 'advice')
+  return { ...second, summaryEvents: [...first.summaryEvents, ...second.summaryEvents] }
 }
 
 /**
@@ -158,7 +163,7 @@ async function playWithRecovery(
   const runs = checker.violation === null ? await scenario.history.compare(scenario.runs) : []
   const leak = findLeak(world, runs)
   if (leak !== null) checker.fail(7, leak)
-  const coldEvents = recovery === 'advice' ? await playColdNotes(scenario, seed) : []
+  const { summaryEvents, coldEvents } = await playEnding(scenario, seed, recovery)
   return {
     violation: checker.violation,
     lines: log.lines,
@@ -166,7 +171,20 @@ async function playWithRecovery(
     edits: editor.made,
     keyEvents: [...checker.deletions.events, ...coldEvents],
     historyEvents: scenario.history.events,
+    summaryEvents,
   }
+}
+
+/** Checks the history's summary, and then plays one of two endings, which the other checkers don't see. */
+async function playEnding(
+  scenario: Scenario,
+  seed: number,
+  recovery: keyof typeof RECOVERIES,
+): Promise<{ summaryEvents: string[]; coldEvents: string[] }> {
+  const summaryEvents = await checkSummary(scenario)
+  if (recovery === 'advice')
+    return { summaryEvents, coldEvents: await playColdNotes(scenario, seed) }
+  return { summaryEvents: [...summaryEvents, ...(await playYear(scenario, seed))], coldEvents: [] }
 }
 
 /** Plays one round: a pause, perhaps an edit or a change to the world, and some commands with faults. */

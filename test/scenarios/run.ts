@@ -27,15 +27,17 @@ const failed: number[] = []
 const exceptions = new Map<string, number>()
 const keyCounts = new Map<string, number>()
 const runCounts = new Map<string, number>()
+const verdictCounts = new Map<string, number>()
 let played = 0
 let edited = 0
 while (played < scenarios && !(values.bail && failed.length > 0)) {
   const seed = firstSeed + played
-  const { violation, lines, usedExceptions, edits, keyEvents, historyEvents } =
+  const { violation, lines, usedExceptions, edits, keyEvents, historyEvents, summaryEvents } =
     await playScenario(seed)
   for (const name of usedExceptions) exceptions.set(name, (exceptions.get(name) ?? 0) + 1)
   for (const name of keyEvents) keyCounts.set(name, (keyCounts.get(name) ?? 0) + 1)
   for (const name of historyEvents) runCounts.set(name, (runCounts.get(name) ?? 0) + 1)
+  for (const name of summaryEvents) verdictCounts.set(name, (verdictCounts.get(name) ?? 0) + 1)
   played += 1
   if (edits.length > 0) edited += 1
   const users = await playUsersScenario(seed)
@@ -49,6 +51,7 @@ while (played < scenarios && !(values.bail && failed.length > 0)) {
 console.log(`Regions that a run has left stopped, by exception: ${formatCounts(exceptions)}`)
 console.log(`Deleted keys and cold clusters: ${formatCounts(keyCounts)}`)
 console.log(`Runs that have changed something: ${formatCounts(runCounts)}`)
+console.log(`Summaries of the history: ${formatCounts(verdictCounts)}`)
 console.log(`Scenarios that have edited the settings: ${edited}`)
 console.log(`${played - failed.length} of ${played} scenarios have kept the promises.`)
 if (failed.length > 0) {

@@ -20,6 +20,7 @@ import {
 import { planEdits, SettingsEditor } from './edits.js'
 import { HistoryChecker } from './history-checker.js'
 import { Log } from './log.js'
+import { PasswordWatcher } from './password-watcher.js'
 import { Random } from './random.js'
 import { randomLayout } from './random-layout.js'
 
@@ -55,6 +56,7 @@ export class Scenario {
   readonly log: Log
   readonly checker: Checker
   readonly history: HistoryChecker
+  readonly passwords: PasswordWatcher
   readonly editor: SettingsEditor
   readonly deletions: DeletionPlan
   readonly runs: StartedCommand[] = []
@@ -85,7 +87,9 @@ export class Scenario {
       call.label === JOURNAL
         ? this.history.random.upTo(latencyMs)
         : random.upTo(isHook(call) ? hookMs : latencyMs)
+    this.passwords = new PasswordWatcher(this.world, this.checker.manualPasswords)
     calls.onArrived = (call) => {
+      this.passwords.observe()
       if (this.checker.violation !== null) return
       this.log.addCall(call)
       this.checker.onCall(call, this.runs[call.pid - 1] as StartedCommand)
