@@ -104,6 +104,7 @@ await benchFailover(rotationMs)
 await benchSignal(rotationMs)
 await benchRecovery(rotationMs, 'failover')
 await benchRecovery(rotationMs, 'resume')
+await benchFailback()
 await benchCheck()
 await benchCheckOfSharedClusters()
 await benchCheckOfKeys()
@@ -235,6 +236,29 @@ async function benchRecovery(rotationMs: number, command: 'failover' | 'resume')
   await requirePassword(fleet, password, command === 'failover' ? [STANDBY] : REGIONS)
   const ms = takeHookTime(fleet, 'started', STANDBY) - startedAt
   printTime(`standby runs again by ${command}, against a rotation`, ms, rotationMs, 1.5)
+}
+
+/**
+ * Compares one failback of 50 families on shared clusters with 50 single failbacks. The families are
+ * alike, so a few single failbacks stand for all.
+ */
+async function benchFailback(): Promise<void> {
+  await using fleet = await startFleet({ users: 50, hasFamilyPerUser: true })
+  const run = (line: string) => timeUntilExit(startLockstep(fleet, `${line} --yes`))
+  await run('repair --all')
+  await run('dr failover --all --lost us-east-1')
+  const singles = []
+  for (let round = 1; round <= ROUNDS; round++)
+    singles.push(await run(`dr failback family0-app${round}`))
+  await run('dr failover --all --lost us-east-1')
+  const ms = await run('dr failback --all')
+  printSpeed('failback of 50 families, against 50 times one', ms, 50 * median(singles), 5)
+  printMemory(fleet, 300)
+  const { families } = JSON.parse((await startLockstep(fleet, 'status --json').ended).stdout)
+  deepEqual(
+    families.map(({ outage }: { outage: unknown }) => outage),
+    Array(50).fill(null),
+  )
 }
 
 /**
