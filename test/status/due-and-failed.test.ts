@@ -5,11 +5,12 @@ import { checkFamily } from '../../src/check/check-family.js'
 import { renderCheck } from '../../src/cli/views/check.js'
 import { renderStatus } from '../../src/cli/views/status.js'
 import type { Skip } from '../../src/core/model/skip.js'
+import { rotateIfDue } from '../../src/rotation/schedule.js'
 import { readStatusReport } from '../../src/status/status-report.js'
 import { commandsIn, expectScreen, textOf } from '../assertions/screens.js'
 import { sync } from '../family/keys/key-steps.js'
 import { skipping } from '../harness/skip.js'
-import { journaledChange } from '../world/journal.js'
+import { journaledChange, startJournaled } from '../world/journal.js'
 import { B, EU, type Layout, US, USER } from '../world/layout.js'
 import { asFamilies, failBackOne, failOverOne } from '../world/recovery.js'
 import { rotatedWorld, type World } from '../world/world.js'
@@ -39,6 +40,17 @@ describe('a rotation that is due', () => {
     expectScreen('status-failed-attempt.txt', await statusOf(world))
     await journaledChange(world, 'rotate')
     expect(await statusOf(world)).not.toMatch(/failed|Next/)
+  })
+
+  test("that a rollback holds back isn't called a failure", async () => {
+    const world = await worldAfterDays(90)
+    await world.change('rotate')
+    await world.change('rollback')
+    const job = startJournaled(world, { name: 'rotate start' }, (family) =>
+      rotateIfDue(family, { confirm: world.confirm }),
+    )
+    expect(await job.result()).toMatchObject({ outcome: 'blocked' })
+    expect(await statusOf(world)).not.toMatch(/blocked|Next/)
   })
 
   test("isn't blamed on an attempt from long before", async () => {
@@ -100,6 +112,16 @@ describe('a new HSM', () => {
     )
     await world.change('repair')
     expect(await checkOf(world)).not.toMatch(/AWS added|Next/)
+  })
+
+  test('hides neither a rollback nor an overdue rotation', async () => {
+    const world = await worldAfterDays(99)
+    world.hsms.add(B)
+    expect(await statusOf(world)).toMatch(/is overdue.*A new HSM may lack/s)
+    await world.change('rotate')
+    await world.change('rollback')
+    world.hsms.add(B)
+    expect(await statusOf(world)).toMatch(/was rolled back.*AWS added/s)
   })
 
   test('gets no step from a sync, or from a check that skips an HSM', async () => {
