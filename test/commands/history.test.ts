@@ -1,5 +1,6 @@
 // Which commands keep their runs in the history, and how `history` shows several families.
 
+import { existsSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
@@ -97,6 +98,23 @@ slowTest("rotate admin needs no name, and is in each family's history with its h
     const { runs }: HistoryReport = JSON.parse(await team.run(`history ${name} --json`))
     expect(runs.filter(({ kind }) => kind === 'rotate-admin')).toMatchObject([{ host: hostname() }])
   }
+})
+
+test("a family's history doesn't fetch another family's state key", async () => {
+  const admins = { 'second-admin': 'admin2', 'admin-state': 'secretsmanager:batch' }
+  await using team = await openTeam({
+    p1: { users: ['p1'], state: 'secretsmanager:p1', ...admins },
+    p2: {
+      users: ['p2'],
+      state: 'file:p2',
+      'state-key': 'command:touch fetched; echo $NEW$NEW',
+      ...admins,
+    },
+  })
+  await team.run('rotate:start p2 --yes')
+  await rm(join(team.dir, 'fetched'))
+  await team.run('history p1')
+  expect(existsSync(join(team.dir, 'fetched'))).toBe(false)
 })
 
 test('rotate admin needs a name if a family has another admin', async () => {

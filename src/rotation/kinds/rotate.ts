@@ -182,8 +182,12 @@ function choosePasswords(
   let history = storedHistory(context)
 
   // A current password that is unknown and wasn't confirmed may have replaced the stored one after
-  // a leak. Then there is no rollback, which would restore the leaked password.
-  const isStored = current.every((credential) => isKnownCredential(history, credential))
+  // a leak. Then there is no rollback, which would restore the leaked password. Nor is there one if an
+  // added user's password is unknown. Either way, the decision gets no `previous`, from which the history
+  // can tell that it has replaced a password of unknown age.
+  const isStored =
+    hasAllCredentials(settings, current) &&
+    current.every((credential) => isKnownCredential(history, credential))
   const adopted =
     confirmed.length > 0
       ? adoptedGeneration(history, confirmed, clock.now(), randomId())
