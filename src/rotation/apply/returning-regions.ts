@@ -8,6 +8,7 @@ import type { RegionSnapshot, RejoinContext } from '../model/change-kind.js'
 import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
 import { mayHaveSentWrite, type Run, type StageRun } from './run.js'
+import { takeTurn } from './take-turn.js'
 
 /**
  * Calls `RejoinHandler.beforeStart` if `after-change` is about to run in a returning Region that
@@ -69,5 +70,10 @@ function toRejoinContext(run: Run, startingGoal?: RegionGoal): RejoinContext {
     const isUnknown = isStopped(goal) && mayHaveSentWrite(stage, goal)
     return { ...goal, credentials: isUnknown ? [] : goal.published, isAccepted }
   })
-  return { ...run, regions, confirmLeases: () => run.leases.confirm(regionNames(regions)) }
+  return {
+    ...run,
+    regions,
+    confirmLeases: () => run.leases.confirm(regionNames(regions)),
+    takeTurn: async () => ((await takeTurn(run)) ? toRejoinContext(run, startingGoal) : null),
+  }
 }

@@ -149,6 +149,11 @@ export interface RejoinContext extends Omit<LeasedContext, 'regions' | 'inFlight
    * @throws {LockstepError} if it has lost one, or can't confirm it
    */
   confirmLeases(): Promise<void>
+  /**
+   * Waits until no other family is at work on the clusters.
+   * @returns the run as it is after that wait, or null if it didn't have to wait
+   */
+  takeTurn(): Promise<RejoinContext | null>
 }
 
 /** A Region as a run knows it just now. */
