@@ -7,6 +7,7 @@ import { type Credential, generatePassword } from '../../core/model/password.js'
 import { matchUsers, type UserPasswordFlag } from '../../family/context/given-passwords.js'
 import { publishedCredentials } from '../../family/regions/region.js'
 import {
+  credentialsOf,
   hasAllCredentials,
   identitiesWithoutPassword,
   includesCredential,
@@ -182,17 +183,18 @@ function choosePasswords(
   let history = storedHistory(context)
 
   // A current password that is unknown and wasn't confirmed may have replaced the stored one after
-  // a leak. Then there is no rollback, which would restore the leaked password. Nor is there one if an
-  // added user's password is unknown. Either way, the decision gets no `previous`, from which the history
-  // can tell that it has replaced a password of unknown age.
+  // a leak. Then there is no rollback, which would restore the leaked password. Nor is there one to a
+  // generation that lacks an added user. Either way, the decision gets no `previous`, from which the
+  // history can tell that it has replaced a password of unknown age.
+  const inUse = generationInUse(context)
   const isStored =
-    hasAllCredentials(settings, current) &&
+    hasAllCredentials(settings, credentialsOf(settings, inUse)) &&
     current.every((credential) => isKnownCredential(history, credential))
   const adopted =
     confirmed.length > 0
       ? adoptedGeneration(history, confirmed, clock.now(), randomId())
       : undefined
-  const previous = isStored ? generationInUse(context) : adopted
+  const previous = isStored ? inUse : adopted
   if (adopted) history = withCallerDecision(context, history, adopted, { kind: 'adopt' })
 
   const users = usersToSet(settings, current)
