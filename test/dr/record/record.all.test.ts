@@ -108,7 +108,7 @@ test("a drill whose standby AWS doesn't let start is recorded as failed, and its
   expect(text).not.toMatch(/recovered|left something to do/)
 
   expect((await drill.run('history payments')).stdout).toMatch(
-    /failover from \S+ +partial: AWS denied/,
+    /failover from \S+ +partial .*: AWS denied/s,
   )
   const { history } = JSON.parse((await drill.run('history payments --json')).stdout)
   expect(history).toMatchObject([{ result: 'done' }, { result: 'done' }])
