@@ -7,6 +7,8 @@ import type { HistorySummary } from '../../src/status/history-summary.js'
 import { skipping } from '../harness/skip.js'
 import type { ChangeName } from '../world/changes.js'
 import { journaledChange, readHistoryIn } from '../world/journal.js'
+import { FIRST_PASSWORD } from '../world/layout.js'
+import { BEGINNING } from '../world/virtual-time.js'
 import { MAX_READ_LAG_MS, type World } from '../world/world.js'
 import type { PasswordSpan } from './password-watcher.js'
 import { Random } from './random.js'
@@ -23,7 +25,8 @@ const CLOCK_ERROR_MS = 11_000
  * yes. If its longest use is no shorter than the real one, no shorter policy gets a wrong yes.
  * @returns a word for the verdict, for the statistics
  */
-export async function checkSummary({ world, passwords, checker }: Scenario): Promise<string[]> {
+export async function checkSummary(scenario: Scenario): Promise<string[]> {
+  const { world, passwords, checker, runs } = scenario
   if (checker.violation) return []
   passwords.observe()
   const summary = await readSummary(world, 1000 * DAY_MS)
@@ -32,7 +35,13 @@ export async function checkSummary({ world, passwords, checker }: Scenario): Pro
     checker.fail('of the history', `it counts ${summary.rotations} of ${rotations} rotations`)
   if (summary.policy === 'kept-since') {
     const since = Math.min(Date.parse(summary.knownSince ?? '') + CLOCK_ERROR_MS, world.time.now())
-    const vouchedFor = passwords.spans.filter(({ until = Infinity }) => until > since)
+    // Exception "given-as-new": lockstep can't know that a person has given the first password as the new one.
+    const isFirstGiven = runs.some(({ next = [] }) =>
+      next.some(({ password }) => password.equals(FIRST_PASSWORD)),
+    )
+    const vouchedFor = passwords.spans.filter(
+      ({ from, until = Infinity }) => until > since && !(isFirstGiven && from === BEGINNING),
+    )
     const realMs = Math.max(0, ...vouchedFor.map((span) => lengthOf(world, [span])))
     const saidMs = ((await readSummary(world, undefined, since)).longestUseSeconds ?? 0) * 1000
     if (saidMs < realMs - CLOCK_ERROR_MS)
