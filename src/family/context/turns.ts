@@ -10,37 +10,78 @@ import type { FamilyContext } from './family.js'
  */
 export type WaitForTurn = () => Promise<boolean>
 
+/** The work for one family, once it has started. */
+interface StartedWork {
+  readonly result: Promise<void>
+  readonly ended: Promise<unknown>
+  /** Resolves when the work has ended, or asks for its turn. */
+  readonly idle: Promise<unknown>
+  hasAsked(): boolean
+  giveTurn(): void
+}
+
 /**
- * Starts the work for all of these families at once. When each has ended or asked for its turn, those that have
- * asked go on one after the other, in the order of `items`.
+ * Keeps up to `size` of these families at work. When one asks for its turn, no further one starts until
+ * those at work have ended. If `work` throws, no further one starts at all.
  */
 export async function runTakingTurns<Item extends { family: FamilyContext }>(
   items: readonly Item[],
+  size: number,
   work: (item: Item, waitForTurn: WaitForTurn) => Promise<void>,
 ): Promise<void> {
-  const runs = items.map((item) => {
-    const { io } = item.family
-    const asked = withResolver()
-    const turn = withResolver()
-    let hasTurn = items.length === 1
-    const result = work(item, async () => {
-      if (hasTurn) return false
-      io.report({ type: 'turn-requested' })
-      asked.resolve()
-      await turn.promise
-      hasTurn = true
-      io.report({ type: 'turn-started' })
-      throwIfInterrupted(io.signal)
-      return true
-    })
-    return { result, ended: Promise.allSettled([result]), asked, turn }
-  })
-  await Promise.all(runs.map(({ ended, asked }) => Promise.race([ended, asked.promise])))
-  for (const { turn, ended } of runs) {
-    turn.resolve()
+  const isAlone = size === 1 || items.length === 1
+  const active = new Set<StartedWork>()
+  let hasThrown = false
+  for (const item of items) {
+    if (hasThrown) break
+    const started = start(item.family, isAlone, (waitForTurn) => work(item, waitForTurn))
+    active.add(started)
+    started.result.then(
+      () => active.delete(started),
+      () => {
+        hasThrown = true
+      },
+    )
+    if (active.size < size) continue
+    await Promise.race([...active].map(({ idle }) => idle))
+    if ([...active].some(({ hasAsked }) => hasAsked())) await giveTurns([...active])
+  }
+  await giveTurns([...active])
+  await settleAll([...active].map(({ result }) => result))
+}
+
+/** Waits until each family has ended or asked for its turn. Those that have asked then go on in order. */
+async function giveTurns(works: readonly StartedWork[]): Promise<void> {
+  await Promise.all(works.map(({ idle }) => idle))
+  for (const { giveTurn, ended } of works) {
+    giveTurn()
     await ended
   }
-  await settleAll(runs.map(({ result }) => result))
+}
+
+function start(
+  { io }: FamilyContext,
+  isAlone: boolean,
+  work: (waitForTurn: WaitForTurn) => Promise<void>,
+): StartedWork {
+  const asked = withResolver()
+  const turn = withResolver()
+  let hasAsked = false
+  let hasTurn = isAlone
+  const result = work(async () => {
+    if (hasTurn) return false
+    hasAsked = true
+    io.report({ type: 'turn-requested' })
+    asked.resolve()
+    await turn.promise
+    hasTurn = true
+    io.report({ type: 'turn-started' })
+    throwIfInterrupted(io.signal)
+    return true
+  })
+  const ended = Promise.allSettled([result])
+  const idle = Promise.race([ended, asked.promise])
+  return { result, ended, idle, hasAsked: () => hasAsked, giveTurn: turn.resolve }
 }
 
 /** Returns a promise with the function that resolves it, as `Promise.withResolvers` does from Node 22. */
